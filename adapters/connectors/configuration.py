@@ -1,4 +1,4 @@
-"""The configuration of one connector: as it may be seen, and as it is sent."""
+"""A connector's config, in masked form for display and in full for sending to a worker."""
 
 from __future__ import annotations
 
@@ -13,19 +13,25 @@ from ktui.adapters.connectors.secrets import has_stars_for_secrets, hidden, with
 from ktui.frozen import frozen
 
 Values = Mapping[str, Secret]
-"""All of them, so that none is written down by accident."""
+"""Config values by name. Every value is a `Secret`, so that none is logged or stored by accident."""
 INVALID: Final = 400
 
 
 @frozen
 class Configuration:
-    """`declared`: what the connector says is a password; None: it could not be asked."""
+    """A connector's config values, with the names of those that its plugin declares as passwords.
+
+    `declared` is None if the plugin's definitions could not be fetched.
+    """
 
     values: Values = field(default_factory=dict)
     declared: Collection[str] | None = frozenset()
 
     def shown(self, values: Values | None = None) -> Mapping[str, str | Secret]:
-        """These, or others for the same connector, which may repeat a secret of these."""
+        """Return this config, or other `values` for the same connector, with secrets masked.
+
+        A secret of this config is also masked where the other values repeat it.
+        """
         chosen = self.values if values is None else values
         told = hidden(
             {name: value.reveal() for name, value in {**self.values, **chosen}.items()}, self.declared
@@ -33,14 +39,14 @@ class Configuration:
         return {name: told[name] for name in chosen}
 
     def changed(self, sets: Values, deletes: Collection[str] = ()) -> Values:
-        """With other values, as `meant` by them. ConfigError."""
+        """Return the values with `sets` applied and `deletes` removed. Raises ConfigError for an unresolvable `***`."""
         kept = {name: value for name, value in self.values.items() if name not in deletes}
         return {**kept, **self.meant(sets)}
 
     def meant(self, sets: Values) -> Values:
-        """One that is given as it is shown is the one that there is.
+        """Return `sets`, replacing each value that equals its masked form with the current real value.
 
-        ConfigError where *** stands for nothing that is known.
+        Raises ConfigError if a `***` placeholder does not stand for a known value.
         """
         shown, told = self.shown(), self.shown(sets)
         values = {}
@@ -59,7 +65,9 @@ class Configuration:
 
 @frozen
 class Setting:
-    """What a connector says of one of its settings, and of the value that it was given."""
+    """The validation result for one connector setting: its documentation, and an error in `complaint` if it is
+    invalid.
+    """
 
     name: str
     documentation: str = ""
@@ -67,7 +75,7 @@ class Setting:
 
 
 class InvalidConfiguration(RequestError):
-    """The connector does not take it; `settings`: those with a complaint."""
+    """Raised when a connector rejects a config. `settings` holds the invalid settings."""
 
     def __init__(self, undone: str, settings: Collection[Setting]) -> None:
         told = " ".join(f"{each.name}: {each.complaint}" for each in settings)
@@ -76,7 +84,10 @@ class InvalidConfiguration(RequestError):
 
 
 def settings_in(answer: Any, shown: Mapping[str, str | Secret]) -> tuple[Setting, ...]:
-    """Of the answer to a question for validation. LookupError, TypeError and the like for what no worker says."""
+    """Parse a worker's config validation response into one result per setting.
+
+    Raises LookupError, TypeError or a similar error if the response is malformed.
+    """
     return tuple(
         Setting(
             name=str(each["value"]["name"]),
@@ -88,6 +99,8 @@ def settings_in(answer: Any, shown: Mapping[str, str | Secret]) -> tuple[Setting
 
 
 def _sentence(errors: Collection[Any], shown: Mapping[str, str | Secret]) -> str | None:
-    """Workers quote the value that they refuse."""
+    """Join validation errors into one message, or return None. Secrets are masked because workers quote
+    rejected values.
+    """
     told = dict.fromkeys(" ".join(str(error).split()).rstrip(".") for error in errors)
     return without_secrets(f"{'; '.join(told)}.", shown) if told else None

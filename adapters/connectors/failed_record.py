@@ -1,4 +1,4 @@
-"""The record that a sink has failed on: the trace names it, or it is found where the sink stands."""
+"""Finds the record that made a sink connector fail, from its stack trace or its committed offsets."""
 
 from __future__ import annotations
 
@@ -28,23 +28,28 @@ _NAMED: Final = tuple(
         rf"topic[=:] ?{_TOPIC},? partition[=:] ?(?P<partition>\d+),? offset[=:] ?(?P<offset>\d+)",
     )
 )
-"""As Kafka's consumer, the records of Kafka Connect, and many connectors write it."""
+"""The ways in which Kafka's consumer, Connect's records and many connectors print a record's location."""
 _ANSWER_S: Final = 5.0
 _PIECE: Final = 1 << 18
 _MOST_LOOKED_AT: Final = 2_000
-"""Records of a partition: a sink gets 500 at once unless it is told otherwise."""
+"""The maximum number of records scanned per partition. By default, a sink polls 500 at a time."""
 _MOST_PARTITIONS: Final = 50
 IsUnreadable = Callable[[bytes], bool]
 
 
 class FailedAt(NamedTuple):
-    """`is_exact`: else the sink stands there, and it is this record or one of the next."""
+    """The location of the record that made a sink fail.
+
+    If `is_exact` is false, this is the sink's position, and the culprit is this record or one shortly after it.
+    """
 
     place: PartitionOffset
     is_exact: bool
 
 
 class _Unread(NamedTuple):
+    """The offsets in one partition that a sink has not consumed yet."""
+
     reader: PartitionReader
     partition: int
     first: int
@@ -52,7 +57,7 @@ class _Unread(NamedTuple):
 
 
 def named_in(trace: str | None) -> PartitionOffset | None:
-    """Where the trace says it."""
+    """Return the topic, partition and offset named in a stack trace, or None if it names none."""
     for expression in _NAMED:
         if found := expression.search(trace or ""):
             return PartitionOffset(found["topic"], int(found["partition"]), int(found["offset"]))
@@ -62,7 +67,10 @@ def named_in(trace: str | None) -> PartitionOffset | None:
 async def failed_record(
     pool: BrokerPool, snapshot: ClusterSnapshot, connector: Connector, trace: str
 ) -> FailedAt | None:
-    """None: neither the trace nor the offsets tell it. AdapterError."""
+    """Locate the record that made a sink fail, or return None if neither the trace nor the offsets identify it.
+
+    Raises AdapterError if a request fails.
+    """
     if (named := named_in(trace)) is not None:
         return FailedAt(named, is_exact=True)
     unread = [one async for one in _unread(pool, snapshot, connector)]
@@ -79,6 +87,7 @@ async def failed_record(
 
 
 async def _committed(pool: BrokerPool, snapshot: ClusterSnapshot, group: str) -> Mapping[TopicPartition, int]:
+    """Fetch a consumer group's committed offsets by topic and partition."""
     reader = GroupReader(pool, snapshot, timeout_s=_ANSWER_S)
     listed = (await reader.list_all()).get(group)
     details = {} if listed is None else await reader.details([listed])
@@ -89,7 +98,7 @@ async def _committed(pool: BrokerPool, snapshot: ClusterSnapshot, group: str) ->
 async def _unread(
     pool: BrokerPool, snapshot: ClusterSnapshot, connector: Connector
 ) -> AsyncIterator[_Unread]:
-    """What the sink has before it; where it has committed nothing, from the beginning."""
+    """Yield each partition's range that the sink has yet to consume, from the earliest offset if it has no commit."""
     if connector.group is None:
         return
     committed = await _committed(pool, snapshot, connector.group)
@@ -111,7 +120,10 @@ async def _unread(
 
 
 async def _first(unread: _Unread, is_unreadable: IsUnreadable) -> PartitionOffset | None:
-    """Its value cannot be read; where all values can, its key: no trace says which of them it is about."""
+    """Return the location of the first record with an unreadable value or, if there is none, an unreadable key.
+
+    A trace does not say whether the key or the value failed.
+    """
     by_key: PartitionOffset | None = None
     stream = RecordStream(
         unread.reader, unread.partition, range(unread.first, unread.end), fetch_bytes=_PIECE
@@ -138,6 +150,7 @@ def _is_no_json(data: bytes) -> bool:
 
 
 def _has_no_schema(data: bytes) -> bool:
+    """Return whether the data is not a JSON object with exactly the fields `schema` and `payload`."""
     try:
         told = json.loads(data)
     except (ValueError, RecursionError):
@@ -150,4 +163,4 @@ _CONVERTERS: Final[Mapping[str, IsUnreadable]] = {
     "connect.json.JsonConverter": _is_no_json,
     "Unknown magic byte": lambda data: data[:1] != b"\0",
 }
-"""What their converter cannot read, by what a trace has of it."""
+"""A test for the data that each converter cannot read, keyed by the text that identifies it in a trace."""

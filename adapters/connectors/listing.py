@@ -1,4 +1,4 @@
-"""All connectors as a worker lists them again and again: only what it tells anew is read anew."""
+"""Parses a worker's repeated connector listings, reusing the entries that have not changed."""
 
 from __future__ import annotations
 
@@ -9,18 +9,20 @@ from ktui.adapters.connectors.answers import connector_in
 from ktui.adapters.connectors.model import Connector
 
 Passwords = Callable[[str], frozenset[str] | None]
-"""What connectors of a class declare as such; None: it cannot be asked now."""
+"""A function that returns the config names a connector class declares as passwords, or None if that is unavailable."""
 
 
 class _Entry(NamedTuple):
+    """A parsed connector and the JSON that it was parsed from."""
+
     told: Mapping[str, Any]
     connector: Connector
     is_final: bool
-    """Whether the same would come of it again."""
+    """Whether parsing the same JSON again would give the same result."""
 
 
 class Listing:
-    """Of the worker with this address; for use by one thread at a time."""
+    """A caching parser for one worker's connector list. Only one thread may use it at a time."""
 
     def __init__(self, passwords: Passwords, connect: str) -> None:
         self._passwords = passwords
@@ -28,16 +30,20 @@ class Listing:
         self._entries: dict[str, _Entry] = {}
 
     def read(self, told: Iterable[Mapping[str, Any]]) -> tuple[Connector, ...]:
-        """LookupError, TypeError and the like for what no worker says."""
+        """Parse a listing into connectors, reusing unchanged ones.
+
+        Raises LookupError, TypeError or a similar error if the listing is malformed.
+        """
         self._entries = {each["status"]["name"]: self._entry(each) for each in told}
         return tuple(entry.connector for entry in self._entries.values())
 
     def _entry(self, told: Mapping[str, Any]) -> _Entry:
+        """Return the cached entry for a connector if its JSON is unchanged, and parse it otherwise."""
         info, status = told["info"], told["status"]
         known = self._entries.get(status["name"])
         if known is not None and known.is_final and known.told == told:
             return known
-        # Configurations are not in the list: passwords matter where a trace may repeat them.
+        # The list does not show configs, so the declared passwords only matter if a trace may repeat them.
         has_trace = any(part.get("trace") for part in (status["connector"], *status["tasks"]))
         declared = self._passwords(str(info["config"].get("connector.class"))) if has_trace else None
         connector = connector_in(info, status, declared, self._connect)

@@ -1,4 +1,7 @@
-"""Which workers live. Kafka Connect says for minutes that what was on a dead worker runs (5 by default)."""
+"""Detects dead Connect workers from their group membership.
+
+Kafka Connect keeps reporting a dead worker's tasks as running for several minutes (five by default).
+"""
 
 from __future__ import annotations
 
@@ -21,11 +24,11 @@ from ktui.adapters.groups.requests.list_groups import list_groups
 
 _ANSWER_S: Final = 3.0
 _LISTED_S: Final = 60.0
-"""Between two looks for groups that are not found: brokers may have many others."""
+"""The minimum interval between searches for missing worker groups, because brokers may have many other groups."""
 
 
 class ConnectMembers:
-    """The groups of the workers, from the brokers: a worker that is in none of them is gone."""
+    """A tracker of the Connect workers' groups on the brokers. A worker that is in none of them is considered gone."""
 
     def __init__(self, pool: LinkPool, snapshot: Callable[[], ClusterSnapshot]) -> None:
         self._client = KafkaClient(pool, timeout_s=_ANSWER_S)
@@ -33,16 +36,19 @@ class ConnectMembers:
         self._coordinators: dict[str, int] = {}
         self._listed_at = -math.inf
         self._is_found = False
-        """Whether every group that is needed answered last time."""
+        """Whether every required group was described successfully in the last poll."""
         self._workers: dict[str, frozenset[str]] = {}
-        """By group, as they were last told."""
+        """The last reported workers of each group."""
         self._untold: set[str] = set()
-        """Groups that did not tell them this time."""
+        """The groups whose workers could not be read in the current poll."""
         self._left: dict[str, frozenset[str]] = {}
-        """By cluster of Kafka Connect: the workers that were gone when its group last told."""
+        """The workers that were gone when the group was last read, by Connect cluster."""
 
     async def marked(self, connectors: Sequence[Connector]) -> tuple[Connector, ...]:
-        """With the workers that are gone; the same connectors where that is not known. Never an AdapterError."""
+        """Return the connectors with their departed workers marked, or unchanged if membership is unknown.
+
+        This never raises AdapterError.
+        """
         if not connectors:
             return ()
         if not self._is_found and time.monotonic() - self._listed_at >= _LISTED_S:
@@ -56,23 +62,27 @@ class ConnectMembers:
         return tuple(without_workers(each, gone[each.connect]) for each in connectors)
 
     def _gone(self, connect: str, connectors: Iterable[Connector]) -> frozenset[str]:
-        """Of one cluster of Kafka Connect, whose group is the one that has any of its workers."""
+        """Return the workers of one Connect cluster that have left its group, which is the group with any of
+        its workers.
+        """
         named = {worker for each in connectors for worker in each.workers}
         known = named | {urlsplit(connect).netloc}
         living = {name: workers for name, workers in self._workers.items() if workers & known}
         self._is_found = self._is_found and bool(living)
         gone = frozenset(named.difference(*living.values()) if living else ())
-        if self._untold.isdisjoint(living):  # Otherwise a worker that has joined since would look gone.
+        if self._untold.isdisjoint(living):  # Otherwise, a worker that joined recently would look gone.
             self._left[connect] = gone
         return gone.intersection(self._left.get(connect, ()))
 
     async def _describe_all(self) -> None:
+        """Refresh the members of all known Connect groups, with one request per coordinator."""
         names: defaultdict[int, list[str]] = defaultdict(list)
         for name, broker in self._coordinators.items():
             names[broker].append(name)
         await asyncio.gather(*(self._describe(broker, some) for broker, some in names.items()))
 
     async def _list(self) -> None:
+        """List the groups on all live brokers, and remember the coordinator of each Connect group."""
         brokers = [broker.id for broker in self._snapshot().brokers if broker.state is BrokerState.UP]
         if brokers:
             self._listed_at = time.monotonic()
@@ -89,7 +99,9 @@ class ConnectMembers:
         await asyncio.gather(*map(ask, brokers))
 
     async def _describe(self, broker: int, names: Sequence[str]) -> None:
-        """What was known stays while workers come and go, or the coordinator moves."""
+        """Refresh the members of groups on one coordinator, keeping the old members during a rebalance or
+        coordinator move.
+        """
         try:
             told = await self._client.on_broker(
                 ApiKey.DESCRIBE_GROUPS, broker, lambda link: connect_workers(link, names)
@@ -102,7 +114,7 @@ class ConnectMembers:
 
 
 def without_workers(connector: Connector, gone: Collection[str]) -> Connector:
-    """What is said to run on these does not."""
+    """Return the connector with its departed workers recorded, and anything running on them marked UNASSIGNED."""
     lost = sorted({worker for worker, state in connector.places if worker in gone and state in _WANTED})
     if not lost:
         return connector

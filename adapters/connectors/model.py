@@ -1,4 +1,4 @@
-"""Connectors and their tasks, as a worker tells of them."""
+"""The data model for connectors and their tasks, as reported by Connect workers."""
 
 from __future__ import annotations
 
@@ -18,10 +18,10 @@ STOPPED: Final = "STOPPED"
 FAILED: Final = "FAILED"
 UNASSIGNED: Final = "UNASSIGNED"
 BETWEEN: Final = frozenset({UNASSIGNED, "RESTARTING"})
-"""States that last for some seconds."""
+"""The states that normally last only a few seconds."""
 _WORST_FIRST: Final = (FAILED, UNASSIGNED, "RESTARTING", PAUSED, STOPPED, RUNNING)
 WANTED: Final = _WORST_FIRST.index(PAUSED)
-"""From this place on it does what it was told to do."""
+"""The first rank in the worst-first order at which a connector is in a state that was requested."""
 SINK: Final = "sink"
 NO_ADDRESS: Final = (
     'no Connect worker is configured; pass --kafka-connect http://HOST:8083, or set kafka_connect = "…" in '
@@ -31,85 +31,91 @@ NO_ADDRESS: Final = (
 
 @frozen
 class Task:
-    """`state` is Kafka's own word."""
+    """One task of a connector. `state` is the state name that Kafka Connect reports."""
 
     id: int
     state: str
     worker: str
     trace: str | None = None
-    """Of Java, without secrets; None: it has not failed."""
+    """The Java stack trace with secrets masked, or None if the task has not failed."""
     since: float | None = None
-    """When this state began, in seconds since the epoch; None: not known."""
+    """The time at which the current state began, in seconds since the epoch, or None if unknown."""
 
 
 @frozen
 class Connector:
-    """`state` is that of the connector itself: it runs on when its tasks have failed."""
+    """A Kafka Connect connector with its tasks and masked config.
+
+    `state` is the state of the connector instance, which keeps running when its tasks fail.
+    """
 
     name: str
     kind: str
-    """`source` or `sink`."""
+    """The connector type: `source` or `sink`."""
     state: str
     worker: str
     tasks: tuple[Task, ...] = ()
     class_name: str = ""
-    """Without its package."""
+    """The connector's class name without its package."""
     topics: tuple[str, ...] = ()
-    """Names, as far as the configuration has them; an expression or the beginning of names where it has that."""
+    """The topic names in the config, or the regex or prefix if it has one of those instead."""
     pattern: str | None = None
-    """What the names of its topics match, where `topics` are none."""
+    """The regex that the connector's topics match, if `topics` does not hold plain names."""
     dead_letters: str | None = None
-    """The topic that gets the records which it cannot take."""
+    """The dead-letter topic for records that the connector cannot process."""
     group: str | None = None
-    """The consumer group of a sink; its lag is the connector's."""
+    """The consumer group of a sink. Its lag is the connector's lag."""
     trace: str | None = None
-    """Why the connector itself failed."""
+    """The stack trace of the connector instance, if it failed."""
     config: Mapping[str, str | Secret] = field(default_factory=dict, hash=False)
     since: float | None = None
-    """When its own state began, as for a task."""
+    """The time at which the connector's own state began, in seconds since the epoch, or None if unknown."""
     connect: str = ""
-    """The address of the worker that told of it; it stands for its cluster."""
+    """The URL of the worker that reported the connector, which identifies its Connect cluster."""
     has_twin: bool = False
-    """Whether another cluster of Kafka Connect has one of the same name."""
+    """Whether another Connect cluster has a connector with the same name."""
 
     gone: tuple[str, ...] = ()
-    """Workers that left their cluster; what ran there waits until Kafka Connect gives it to others."""
+    """The workers that left the cluster. Their tasks wait until Kafka Connect reassigns them."""
 
     @property
     def key(self) -> str:
-        """Its name, where that says which one it is."""
+        """Return a unique label: the name, followed by the worker URL if another cluster uses the same name."""
         return f"{self.name} at {self.connect}" if self.has_twin else self.name
 
     @property
     def failed(self) -> tuple[Task, ...]:
+        """Return the failed tasks."""
         return tuple(task for task in self.tasks if task.state == FAILED)
 
     @property
     def running(self) -> int:
+        """Return the number of running tasks."""
         return sum(task.state == RUNNING for task in self.tasks)
 
     @property
     def places(self) -> tuple[tuple[str, str], ...]:
-        """Worker and state of itself and of its tasks."""
+        """Return the worker and state of the connector instance and of each task."""
         return ((self.worker, self.state), *((task.worker, task.state) for task in self.tasks))
 
     @property
     def workers(self) -> frozenset[str]:
+        """Return the workers to which the connector or any of its tasks is assigned."""
         return frozenset(worker for worker, _ in self.places if worker)
 
     @property
     def can_restart(self) -> bool:
-        """Whether the connector itself or any of its tasks has failed."""
+        """Return whether the connector itself or any of its tasks has failed."""
         return self.state == FAILED or bool(self.failed)
 
     @property
     def has_failed(self) -> bool:
-        """The same, or a worker of it is gone."""
+        """Return whether the connector or a task has failed, or one of its workers is gone."""
         return self.can_restart or bool(self.gone)
 
     @property
     def loss(self) -> str | None:
-        """Why something of it does not run although nothing else is wrong."""
+        """Return a message that names the connector's departed workers, or None if there are none."""
         if not self.gone:
             return None
         one = len(self.gone) == 1
@@ -118,7 +124,7 @@ class Connector:
 
     @property
     def worst_since(self) -> float | None:
-        """When it failed first of what is failed now; where nothing is, when its own state began."""
+        """Return when the oldest current failure began or, if nothing has failed, when the connector's state began."""
         if self.state == FAILED or not self.failed:
             return self.since
         known = [task.since for task in self.failed if task.since is not None]
@@ -126,11 +132,11 @@ class Connector:
 
     @property
     def only_topic(self) -> str | None:
-        """The one that it reads or writes, where its configuration names no other."""
+        """Return the connector's topic if its config names exactly one, and None otherwise."""
         return self.topics[0] if len(self.topics) == 1 and self.pattern is None else None
 
     def has(self, topic: str) -> bool:
-        """Whether it reads or writes it, as far as the configuration tells."""
+        """Return whether the connector reads or writes the topic, according to its config."""
         if topic == self.dead_letters:
             return True
         if self.pattern is None:
@@ -140,7 +146,7 @@ class Connector:
 
 
 def each_cluster_once(told: Iterable[Sequence[Connector]]) -> list[Sequence[Connector]]:
-    """What several workers tell, without what another one of the same cluster has told already."""
+    """Return the workers' connector lists, dropping any that repeat another worker of the same cluster."""
     found: list[Sequence[Connector]] = []
     for connectors in told:
         if not connectors or not any(tell_the_same(connectors, known) for known in found):
@@ -149,17 +155,17 @@ def each_cluster_once(told: Iterable[Sequence[Connector]]) -> list[Sequence[Conn
 
 
 def tell_the_same(some: Sequence[Connector], others: Sequence[Connector]) -> bool:
-    """Whether these are the same connectors, and each was on a worker that both name."""
+    """Return whether two lists have the same connectors, each with an equal config and a worker in common."""
     return {each.name for each in some} == {each.name for each in others} and all(_are_same(some, others))
 
 
 def share_any(some: Sequence[Connector], others: Sequence[Connector]) -> bool:
-    """Whether any of them is the same."""
+    """Return whether two lists have at least one connector in common, judged by name, config and workers."""
     return any(_are_same(some, others))
 
 
 def _are_same(some: Sequence[Connector], others: Sequence[Connector]) -> Iterator[bool]:
-    """Of each name that both tell."""
+    """Yield, for each name in both lists, whether the two connectors have equal configs and overlapping workers."""
     by_name = {each.name: each for each in others}
     for one in some:
         other = by_name.get(one.name)
@@ -169,13 +175,13 @@ def _are_same(some: Sequence[Connector], others: Sequence[Connector]) -> Iterato
 
 
 def told_apart(connectors: tuple[Connector, ...]) -> tuple[Connector, ...]:
-    """Those of one name say where they are."""
+    """Return the connectors with `has_twin` set on those that share a name."""
     names = Counter(each.name for each in connectors)
     return tuple(replace(each, has_twin=True) if names[each.name] > 1 else each for each in connectors)
 
 
 def worst_first(connector: Connector) -> tuple[int, int, str]:
-    """Where it stands in a list."""
+    """Return a sort key that puts connectors in the worst state first."""
     states = {connector.state, *(task.state for task in connector.tasks)}
     ranks = [_WORST_FIRST.index(state) if state in _WORST_FIRST else 1 for state in states]
     return min(ranks), -len(connector.failed), connector.name
@@ -183,33 +189,35 @@ def worst_first(connector: Connector) -> tuple[int, int, str]:
 
 @dataclass(frozen=True)
 class ConnectorsView:
-    """All connectors as they were last told."""
+    """The most recently reported connectors of all Connect clusters, with any polling error."""
 
     connectors: tuple[Connector, ...] | None = None
-    """None: nobody has told of them yet."""
+    """The connectors, or None if no worker has responded yet."""
     reason: str | None = None
-    """Why there is nothing newer."""
+    """The error that prevents updates, if any."""
     since: float = 0.0
-    """When that began."""
+    """The time at which updates began to fail."""
     is_whole: bool = False
-    """Whether other workers tell all that the silent ones would."""
+    """Whether responsive workers cover every cluster of the unresponsive ones."""
 
     @cached_property
     def by_name(self) -> Mapping[str, Connector]:
-        """By `key`."""
+        """Return the connectors indexed by `Connector.key`."""
         return {each.key: each for each in self.connectors or ()}
 
     @property
     def is_asked(self) -> bool:
-        """Whether a worker was named."""
+        """Return whether a Connect worker is configured."""
         return self.reason != NO_ADDRESS
 
     @cached_property
     def in_trouble(self) -> tuple[Connector, ...]:
+        """Return the connectors that have failed, have a failed task or have lost a worker."""
         return tuple(connector for connector in self.connectors or () if connector.has_failed)
 
     @property
     def failed(self) -> int:
+        """Return the number of unhealthy connectors."""
         return len(self.in_trouble)
 
 

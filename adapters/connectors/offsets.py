@@ -1,4 +1,4 @@
-"""How far a connector has come: of a sink the offsets of its group, of a source whatever it keeps."""
+"""Connector offsets: consumer group offsets for a sink, and connector-defined positions for a source."""
 
 from __future__ import annotations
 
@@ -23,48 +23,51 @@ Fields = frozenset[tuple[str, str]]
 
 @frozen
 class SourceOffset:
-    """Both are JSON; an offset of None forgets that partition."""
+    """A connector's offset for one source or sink partition, both as JSON. An offset of None resets the partition."""
 
     partition: Mapping[str, Any]
     offset: Mapping[str, Any] | None
 
     @property
     def where(self) -> str:
-        """`orders:3` of a sink."""
+        """Return the partition for display, such as `orders:3` for a sink, with credentials masked."""
         if self.partition.keys() == {_TOPIC, _PARTITION}:
             return f"{self.partition[_TOPIC]}:{self.partition[_PARTITION]}"
         return without_logins(_text(self.partition))
 
     @property
     def told(self) -> str:
+        """Return the offset for display, with credentials masked."""
         if self.offset is not None and self.offset.keys() == {_OFFSET}:
             return str(self.offset[_OFFSET])
         return "none" if self.offset is None else without_logins(_text(self.offset))
 
     @property
     def place(self) -> Fields:
-        """Says which partition it is, in whatever order its fields stand."""
+        """Return a hashable key that identifies the partition regardless of field order."""
         return _fields(self.partition)
 
     def is_at(self, other: SourceOffset | None) -> bool:
-        """Whether both go on from the same; None: there was none."""
+        """Return whether both offsets resume from the same position. An `other` of None means that there is no
+        offset.
+        """
         if self.offset is None or other is None or other.offset is None:
             return self.offset is None and (other is None or other.offset is None)
         return _fields(self.offset) == _fields(other.offset)
 
     @property
     def document(self) -> dict[str, Any]:
-        """As workers tell and take it."""
+        """Return the JSON object that the Connect REST API uses for this offset."""
         return {"partition": self.partition, "offset": self.offset}
 
 
 def offsets_in(document: Any) -> tuple[SourceOffset, ...]:
-    """LookupError, TypeError and the like for what is none."""
+    """Parse the REST API's offsets document. Raises LookupError, TypeError or a similar error if it is malformed."""
     return tuple(_offset(each["partition"], each["offset"]) for each in document["offsets"])
 
 
 def read_offsets(path: str | Path) -> tuple[SourceOffset, ...]:
-    """Of a file as `ktui connector offsets --json` writes it. ConfigError."""
+    """Read offsets from a file in the format of `ktui connector offsets --json`. Raises ConfigError if it is invalid."""
     document = read_json(path)
     try:
         found = offsets_in(document)
@@ -82,13 +85,16 @@ def read_offsets(path: str | Path) -> tuple[SourceOffset, ...]:
 
 
 def shown(offsets: Iterable[SourceOffset]) -> dict[str, Any]:
-    """The document for others' eyes: the same, but for logins in its texts."""
+    """Return the offsets as a REST API document with credentials masked, for display."""
     found: dict[str, Any] = json.loads(masked(json.dumps({"offsets": [each.document for each in offsets]})))
     return found
 
 
 def parse_offsets(typed: Iterable[str]) -> Sequence[SourceOffset]:
-    """TOPIC:PARTITION=OFFSET of a sink: what it reads next. ConfigError."""
+    """Parse `TOPIC:PARTITION=OFFSET` arguments, which give the next offsets that a sink reads.
+
+    Raises ConfigError if an argument is invalid or a partition is repeated.
+    """
     found: dict[Fields, SourceOffset] = {}
     for text in typed:
         match = _TYPED.fullmatch(text)
@@ -103,19 +109,20 @@ def parse_offsets(typed: Iterable[str]) -> Sequence[SourceOffset]:
 
 
 def with_typed(offsets: Iterable[SourceOffset], typed: Iterable[SourceOffset]) -> tuple[SourceOffset, ...]:
-    """Those of a file, but where others were typed: workers take the last one of each partition."""
+    """Merge offsets from a file with typed ones, which take priority. Workers also use the last entry per partition."""
     return tuple({each.place: each for each in (*offsets, *typed)}.values())
 
 
 def _offset(partition: Mapping[str, Any], offset: Mapping[str, Any] | None) -> SourceOffset:
+    """Create an offset from copies of the JSON mappings, which fails if either is not a mapping."""
     return SourceOffset(dict(partition.items()), None if offset is None else dict(offset.items()))
 
 
 def _fields(value: Mapping[str, Any]) -> Fields:
-    """Workers take `"7"` for 7."""
+    """Return a JSON object's fields as a comparable set in which `"7"` equals 7, as it does for workers."""
     return frozenset((name, json.dumps(part, sort_keys=True).strip('"')) for name, part in value.items())
 
 
 def _text(value: Mapping[str, Any]) -> str:
-    """What each connector calls a partition and an offset is its own: `file=orders.csv`, `position=4096`."""
+    """Format a connector-defined partition or offset as `name=value` pairs, such as `file=orders.csv`."""
     return "  ".join(f"{name}={part}" for name, part in value.items())

@@ -1,4 +1,4 @@
-"""What is wrong with connectors, as their workers tell of them."""
+"""Derives cluster problems from the connector states that workers report."""
 
 from __future__ import annotations
 
@@ -12,41 +12,47 @@ from ktui.adapters.connectors.model import FAILED, RUNNING, Connector, Connector
 from ktui.adapters.problems.model import NO_EFFECT, About, Act, Effect, Kind, Problem, Severity, key_of
 
 RESTART_S: Final = 120.0
-"""A worker that is restarted is back sooner; Kafka Connect gives its tasks to others after five minutes."""
+"""The time within which a restarted worker is expected back. Kafka Connect reassigns its tasks after five minutes."""
 
 
 def connector_problems(view: ConnectorsView, now: float) -> Iterator[Problem]:
-    """One for each connector that has failed, or whose worker is gone."""
+    """Yield a problem for each connector that has failed or lost a worker."""
     for connector in view.in_trouble:
         yield _problem(connector, now)
 
 
 def are_known(view: ConnectorsView) -> bool:
-    """Whether a worker of each cluster of Kafka Connect tells; where none was named, there is nothing to know."""
+    """Return whether a worker of every Connect cluster responds, or no worker is configured."""
     return not view.is_asked or (view.connectors is not None and (view.reason is None or view.is_whole))
 
 
 def keys_by_group(view: ConnectorsView) -> Mapping[str, tuple[str, ...]]:
-    """What may be wrong with the connectors that read by these groups."""
+    """Return the possible problem keys of each unhealthy sink connector, by its consumer group."""
     return {connector.group: _keys(connector) for connector in view.in_trouble if connector.group is not None}
 
 
 def changes_at(view: ConnectorsView, now: float) -> float:
-    """When something else is wrong although nothing new is told: a worker has not come back."""
+    """Return the next time at which a missing worker's grace period ends, or infinity if there is none.
+
+    The problems change at that time even without new data.
+    """
     known = (_since(each) for each in view.in_trouble if not each.can_restart)
     return min((at for since in known if since is not None and (at := since + RESTART_S) > now), default=inf)
 
 
 def _about(connector: Connector) -> About:
+    """Return the `About` value that identifies the connector in a problem."""
     return About(connector=connector.key, connect=connector.connect if connector.has_twin else None)
 
 
 def _keys(connector: Connector) -> tuple[str, ...]:
+    """Return the keys of the connector's two possible problems: connector failed and task failed."""
     about = _about(connector)
     return key_of(Kind.CONNECTOR_FAILED, about), key_of(Kind.TASK_FAILED, about)
 
 
 def _problem(connector: Connector, now: float) -> Problem:
+    """Build the problem for an unhealthy connector, with its severity and suggested action."""
     since = _since(connector)
     is_restarting = not connector.can_restart and since is not None and now - since < RESTART_S
     is_red = not connector.running and not is_restarting
@@ -64,7 +70,7 @@ def _problem(connector: Connector, now: float) -> Problem:
 
 
 def _since(connector: Connector) -> float | None:
-    """When the first of what does not run stopped; None where that of one is not known."""
+    """Return when the connector or its first affected task stopped running, or None if any such time is unknown."""
     if connector.can_restart:
         return connector.worst_since
     parts = [(connector.state, connector.since), *((task.state, task.since) for task in connector.tasks)]
@@ -73,9 +79,10 @@ def _since(connector: Connector) -> float | None:
 
 
 def _reason(connector: Connector) -> str | None:
+    """Return the root cause from the first available stack trace, or else a message about departed workers."""
     traces = (connector.trace, *(task.trace for task in connector.failed))
     return next((cause for trace in traces if (cause := _cause(trace)) is not None), connector.loss)
 
 
 _cause: Final = lru_cache(maxsize=1_000)(cause_of)
-"""Traces are long, and stay the same for days."""
+"""A cached trace summary, because traces are long and stay the same for days."""

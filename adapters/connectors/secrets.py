@@ -1,4 +1,4 @@
-"""What of a connector's configuration must not be seen, also where a trace repeats it."""
+"""Masks the secrets in a connector's config, including where a stack trace repeats them."""
 
 from __future__ import annotations
 
@@ -18,30 +18,36 @@ _NAMES: Final = (
 )
 _SOUNDS_SECRET: Final = re.compile(_NAMES, re.IGNORECASE)
 _SETTING: Final = re.compile(r"""(?<![\w.-])([\w.-]++)\\*+["']?+[^\S\n]*+[=:][^\S\n]*+""")
-"""`password=`, `X-Api-Key: `, `"token": `. Traces are long and many: it looks at each word once."""
+"""Matches the start of an assignment, such as `password=` or `"token": `. It scans each word once, because
+traces are long and numerous.
+"""
 _NO_SETTING: Final = re.compile(r"(?:exception|error)$", re.IGNORECASE)
 _BEFORE_OTHERS: Final = ("//", "@", "configuration ")
-"""A host and its port; what a worker has against a setting."""
+"""Text that precedes a host and port, or a worker's complaint about a setting, instead of an assignment."""
 _VALUE: Final = re.compile(
     r"""(?P<quote>\\*+["'])(?:(?!(?<!\\)(?P=quote)).)*+(?:(?P=quote)|$)|\[[^]]*+\]?|[^\s&;,"'\[][^\s&;,"']*+""",
     re.MULTILINE,
 )
-"""Also of JSON in a text of JSON, where its quotes are escaped."""
+"""Matches an assigned value, including in JSON that is embedded in a JSON string with escaped quotes."""
 _LOGIN: Final = re.compile(r"""[^\s,;"'\\][^,;"'\\\n]*+""")
-"""Of the header Authorization: schemes differ, and the secret is the second word."""
+"""Matches the whole value of an Authorization header, because schemes vary and the secret is the second word."""
 _BEARER: Final = re.compile(r"([Bb](?:earer|EARER|asic|ASIC)\s++)(?=\S*?(?:\d|[a-z][A-Z]))[\w.~+/=-]{8,}+")
 _ORACLE: Final = re.compile(r"(jdbc:oracle:\w{1,20}+:)[^@\s]{1,1000}+@")
 _ANY: Final = "s3cr3tWord"
 _SHORTEST: Final = 4
-"""A shorter value is no longer looked for in a trace: it is part of ordinary words."""
+"""The length below which a secret is not searched for in traces, because it would match parts of ordinary words."""
 _ORDINARY: Final = re.compile(r"[a-z]+[_-]?\d{0,4}|\d{1,5}", re.IGNORECASE)
-"""Such a password is the name of other things too: `postgres`, `kafka1`."""
+"""Matches passwords that are likely to name other things too, such as `postgres` or `kafka1`."""
 _AS_LOGIN: Final = r"((?<![\w./:-])[\w.-]++[/:]|(?<!\S)-\w\s++)"
-"""What stands before a password that is typed: `me/`, `me:`, `-p `."""
+"""Matches the text before a password in a command or connection string: `me/`, `me:` or `-p `."""
 
 
 def hidden(config: Mapping[str, Any], declared: Collection[str] | None) -> dict[str, str | Secret]:
-    """`declared`: what the connector says is a password; None: it could not be asked, so every value is hidden."""
+    """Return the config with secret values wrapped in `Secret`, and masked where other values repeat them.
+
+    `declared` names the settings that the connector declares as passwords. If it is None (unknown), every value
+    is hidden.
+    """
     secrets = {
         name: Secret(_text(value))
         for name, value in config.items()
@@ -54,7 +60,11 @@ def hidden(config: Mapping[str, Any], declared: Collection[str] | None) -> dict[
 
 
 def _without_repeated(text: str, secrets: Mapping[str, Secret]) -> str:
-    """Of another setting. An ordinary word is hidden only where it is a password: elsewhere the stars would tell it."""
+    """Mask the secrets of other settings within a config value.
+
+    A secret that is a common word is masked only in a password position, because masking it elsewhere would
+    reveal it.
+    """
     special = {}
     for name, secret in secrets.items():
         word = secret.reveal()
@@ -66,7 +76,10 @@ def _without_repeated(text: str, secrets: Mapping[str, Secret]) -> str:
 
 
 def without_secrets(trace: str, config: Mapping[str, str | Secret]) -> str:
-    """The longest first: one may be the beginning of another."""
+    """Mask a config's secret values and any recognizable credentials in a text.
+
+    Longer secrets are replaced first, because one secret may be a prefix of another.
+    """
     secrets = {value.reveal() for value in config.values() if isinstance(value, Secret)}
     for secret in sorted(secrets, key=len, reverse=True):
         if len(secret) >= _SHORTEST:
@@ -75,7 +88,7 @@ def without_secrets(trace: str, config: Mapping[str, str | Secret]) -> str:
 
 
 def without_logins(text: str) -> str:
-    """Those in URLs, in headers, and in settings that are written into a text."""
+    """Mask the credentials in URLs, HTTP headers and `name=value` settings within a text."""
     text = _ORACLE.sub(rf"\g<1>{MASK}@", masked(text))
     parts: list[str] = []
     end = 0
@@ -90,6 +103,7 @@ def without_logins(text: str) -> str:
 
 
 def _is_secret(setting: re.Match[str]) -> bool:
+    """Return whether a matched `name=` or `name:` introduces a secret value."""
     start = setting.start()
     return _names_secret(setting[1]) and not setting.string[max(0, start - 14) : start].endswith(
         _BEFORE_OTHERS
@@ -98,15 +112,18 @@ def _is_secret(setting: re.Match[str]) -> bool:
 
 @lru_cache(maxsize=4096)
 def _names_secret(word: str) -> bool:
-    """In a text, where exceptions have names too. Traces repeat them."""
+    """Return whether a word looks like the name of a secret and not of an exception. Cached, because traces
+    repeat words.
+    """
     return _SOUNDS_SECRET.search(word) is not None and _NO_SETTING.search(word) is None
 
 
 def has_stars_for_secrets(text: str) -> bool:
-    """Whether *** stands in it where a secret would be hidden."""
+    """Return whether the text contains `***` in a position where a credential would have been masked."""
     asked = text.replace(MASK, _ANY)
     return without_logins(asked).count(_ANY) < asked.count(_ANY)
 
 
 def _text(value: Any) -> str:
+    """Convert a config value to a string, with None as the empty string."""
     return "" if value is None else str(value)

@@ -1,7 +1,7 @@
-"""The topic in which workers keep the states of connectors: its records tell when each began.
+"""Reads Kafka Connect's status topic to find when each connector and task entered its state.
 
-No worker tells the name of that topic, so those that are called like one are looked at; a record counts only where
-it says what the worker says.
+Workers do not report that topic's name, so topics with a likely name are tried. A record is used only if it
+agrees with the state that the worker reports.
 """
 
 from __future__ import annotations
@@ -28,12 +28,14 @@ _MOST_TOPICS: Final = 5
 _ANSWER_S: Final = 5.0
 _PIECE: Final = 1 << 18
 _MOST_BYTES: Final = 8 << 20
-"""Of one partition, counted by its values."""
+"""The maximum total size of the record values read from one partition."""
 _FIRST_SPAN: Final = 500
-"""Offsets that are looked at first, from the end back; then four times as many, and so on."""
+"""The number of offsets scanned first, from the end of the partition. Each further scan covers four times as many."""
 
 
 class _Wanted(NamedTuple):
+    """The state and worker that the status record of a connector or task must match."""
+
     part: Part
     state: str
     worker: str
@@ -42,7 +44,11 @@ class _Wanted(NamedTuple):
 async def states_since(
     pool: BrokerPool, topics: TopicMap, connectors: Iterable[Connector]
 ) -> Mapping[Part, float]:
-    """Seconds since the epoch, of the states that are found; never an AdapterError."""
+    """Return when each connector and task entered its state, in seconds since the epoch, as far as the status
+    topic shows.
+
+    This never raises AdapterError.
+    """
     wanted = dict(_wanted(connectors))
     found: dict[Part, float] = {}
     names = [topic.name for topic in topics if _NAMES.search(topic.name)]
@@ -56,7 +62,10 @@ async def states_since(
 async def with_states_since(
     pool: BrokerPool, topics: TopicMap, connectors: Sequence[Connector]
 ) -> tuple[Connector, ...]:
-    """The same connectors. Two clusters of Kafka Connect may have one of the same name: each is looked up alone."""
+    """Return the connectors with their state start times read from the status topics.
+
+    Each Connect cluster is looked up separately, because two clusters may use the same connector name.
+    """
     dated: dict[tuple[str, str], Connector] = {}
     for connect in dict.fromkeys(each.connect for each in connectors):
         some = [each for each in connectors if each.connect == connect]
@@ -66,6 +75,7 @@ async def with_states_since(
 
 
 def _wanted(connectors: Iterable[Connector]) -> Iterable[tuple[bytes, _Wanted]]:
+    """Yield the status topic key and expected status of each connector and task."""
     for each in connectors:
         own = _Wanted((each.name, None), each.state, each.worker)
         yield f"status-connector-{each.name}".encode(), own
@@ -75,6 +85,7 @@ def _wanted(connectors: Iterable[Connector]) -> Iterable[tuple[bytes, _Wanted]]:
 
 
 async def _read_topic(pool: BrokerPool, name: str, wanted: Mapping[bytes, _Wanted]) -> dict[Part, float]:
+    """Return the state start times found in one candidate status topic, or nothing if it cannot be opened."""
     try:
         reader = await PartitionReader.open(
             KafkaClient(pool, timeout_s=_ANSWER_S), name, read_committed=False
@@ -95,13 +106,17 @@ async def _read_topic(pool: BrokerPool, name: str, wanted: Mapping[bytes, _Wante
 
 
 class _Partition:
+    """A backward scanner of one status topic partition, with a limit on the bytes it reads."""
+
     def __init__(self, reader: PartitionReader, index: int) -> None:
         self._reader = reader
         self._index = index
         self._bytes = 0
 
     async def read(self, start: int, end: int, wanted: Mapping[bytes, _Wanted]) -> dict[Part, float]:
-        """From the end back, until the newest record of each key is found."""
+        """Scan backwards for the latest record of each key, and return the times of those that match the
+        expected status.
+        """
         left, found, span = dict(wanted), dict[Part, float](), _FIRST_SPAN
         while left and end > start and self._bytes < _MOST_BYTES:
             first = max(start, end - span)
@@ -119,7 +134,9 @@ class _Partition:
     async def _newest(
         self, first: int, end: int, keys: Mapping[bytes, _Wanted]
     ) -> Mapping[bytes, tuple[int, bytes | None]]:
-        """Time and value of the last record of each key between two offsets; nothing where that is too much."""
+        """Return the timestamp and value of each key's last record in an offset range, or nothing if the byte
+        limit is hit.
+        """
         newest: dict[bytes, tuple[int, bytes | None]] = {}
         stream = RecordStream(self._reader, self._index, range(first, end), fetch_bytes=_PIECE)
         while not stream.is_done and self._bytes < _MOST_BYTES:
@@ -132,7 +149,7 @@ class _Partition:
 
 
 def _says(value: bytes | None, wanted: _Wanted) -> bool:
-    """Whether the record tells of the state that holds now."""
+    """Return whether a status record has the expected state and worker."""
     try:
         told = json.loads(value or b"")
         return (told["state"], told["worker_id"]) == (wanted.state, wanted.worker)

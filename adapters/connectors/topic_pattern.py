@@ -1,4 +1,4 @@
-"""Which topics a connector takes by `topics.regex`: somebody else wrote it, and it is tried on each name in sight."""
+"""Matches topic names against a connector's `topics.regex`, which is untrusted and is run on every visible name."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _FLAGS: Final = re.compile(r"\A(?:\(\?[a-z]+\))?")
 
 
 class TopicPattern:
-    """Fits all of a name, as in Java. ValueError for what only Java understands."""
+    """A `topics.regex` pattern that must match a whole name, as in Java. Raises ValueError for Java-only syntax."""
 
     def __init__(self, source: str) -> None:
         flags = _FLAGS.match(source)
@@ -24,7 +24,11 @@ class TopicPattern:
         self._is_slow = False
 
     def takes(self, topic: str) -> bool:
-        """No name any more once one took too long: the next ones would hold up the screen as well."""
+        """Return whether the topic name matches.
+
+        After one match takes too long, nothing matches any more, because further attempts would also block the
+        screen.
+        """
         if self._is_slow:
             return False
         try:
@@ -36,7 +40,7 @@ class TopicPattern:
 
 @lru_cache(maxsize=1_000)
 def topic_pattern(source: str) -> TopicPattern | None:
-    """None: it cannot be used here."""
+    """Return the compiled, cached pattern, or None if Python cannot compile it."""
     try:
         return TopicPattern(source)
     except ValueError:

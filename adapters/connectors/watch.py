@@ -1,4 +1,4 @@
-"""Asks workers again and again; what they tell stands in the picture of the cluster."""
+"""Polls Connect workers and publishes their connectors for the cluster state."""
 
 from __future__ import annotations
 
@@ -20,27 +20,32 @@ log = logging.getLogger(__name__)
 
 PERIOD_S: Final = 2.0
 _REST: Final = 3
-"""The worker is left alone this many times as long as its answer took: thousands of traces are some megabytes."""
+"""The minimum pause after a poll, as a multiple of its duration. Thousands of traces add up to several megabytes."""
 
 ReadTimes = Callable[[Sequence[Connector]], Awaitable[Mapping[Part, float] | None]]
-"""Since when states hold that held at the first look; None: it cannot be read yet."""
+"""A function that returns the start times of the states seen in the first poll, or None if they cannot be read yet."""
 
 
 ReadMembers = Callable[[Sequence[Connector]], Awaitable[tuple[Connector, ...]]]
-"""The same connectors, with the workers that are gone."""
+"""A function that returns the connectors with their departed workers marked."""
 
 
 async def _as_told(connectors: Sequence[Connector]) -> tuple[Connector, ...]:
+    """Return the connectors unchanged. This is the default `ReadMembers`."""
     return tuple(connectors)
 
 
 async def _unknown(connectors: Sequence[Connector]) -> Mapping[Part, float]:
+    """Return no state start times. This is the default `ReadTimes`."""
     del connectors
     return {}
 
 
 class ConnectorWatch:
-    """`pace` stretches its period."""
+    """A poller that lists one worker's connectors and publishes a snapshot when they change.
+
+    `pace` multiplies the poll interval.
+    """
 
     def __init__(
         self,
@@ -59,7 +64,7 @@ class ConnectorWatch:
         self.pace = 1.0
 
     async def run(self) -> None:
-        """Until cancelled, whatever the worker does."""
+        """Poll until cancelled, regardless of worker errors."""
         self._take(self._view)
         try:
             while True:
@@ -75,7 +80,7 @@ class ConnectorWatch:
                 self._dating.cancel()
 
     async def _look(self) -> ConnectorsView:
-        """What was known stays, with the reason why there is nothing newer."""
+        """List the connectors once. On failure, return the previous snapshot with the error added."""
         try:
             found = await self._read_members(await self._worker.connectors())
             if self._dating is None:
@@ -90,7 +95,10 @@ class ConnectorWatch:
         return replace(self._view, reason=reason, since=since)
 
     async def _learn_times(self, found: Sequence[Connector]) -> None:
-        """Once, beside the looks, for it may take some seconds: the next look shows them."""
+        """Load the start times of the initial states for the next poll to show.
+
+        This can take several seconds, so it runs once in the background.
+        """
         told = await self._read_times(found)
         if told is None:
             self._dating = None
@@ -99,7 +107,7 @@ class ConnectorWatch:
 
 
 class ConnectorWatches:
-    """Each worker is asked for itself: one that hangs holds up nothing of the others."""
+    """A set of independent pollers, one per worker, whose snapshots are merged. A hung worker delays only its own."""
 
     def __init__(
         self,
@@ -117,31 +125,34 @@ class ConnectorWatches:
         ]
 
     async def run(self) -> None:
-        """Until cancelled."""
+        """Run all pollers until cancelled."""
         async with asyncio.TaskGroup() as tasks:
             for watch in self._watches:
                 tasks.create_task(watch.run())
 
     def set_pace(self, factor: float) -> None:
+        """Multiply the poll interval of every poller by `factor`."""
         for watch in self._watches:
             watch.pace = factor
 
     def _told(self, place: int, view: ConnectorsView) -> None:
+        """Store one worker's snapshot and publish the merged result."""
         self._views[place] = view
         self._take(view if len(self._views) == 1 else joined(self._views, self._pairs))
 
 
 class Pairs:
-    """Which workers are of one cluster. Kafka Connect does not say it: those are that told the same at one time.
+    """A record of which workers belong to the same Connect cluster, which Kafka Connect does not report.
 
-    What one tells later, or told before it went away, is older; it does not make them two.
+    Two workers are paired once they list the same connectors at the same time. A later difference may only mean
+    that one list is older, so it does not separate them.
     """
 
     def __init__(self) -> None:
         self._found: set[tuple[int, int]] = set()
 
     def one_of_each(self, views: Sequence[ConnectorsView]) -> list[ConnectorsView]:
-        """Rather of a worker that answers."""
+        """Update the pairing and return one snapshot per Connect cluster, preferring workers that respond."""
         for pair in combinations(range(len(views)), 2):
             one, other = (views[place] for place in pair)
             if not one.connectors or not other.connectors:
@@ -159,7 +170,10 @@ class Pairs:
 
 
 def joined(views: Sequence[ConnectorsView], pairs: Pairs | None = None) -> ConnectorsView:
-    """Everything that is known, and why something may be missing. `pairs`: as found in earlier views."""
+    """Merge the workers' snapshots into one, with the errors of any unresponsive workers.
+
+    `pairs` carries over the worker grouping from earlier snapshots.
+    """
     told = (pairs or Pairs()).one_of_each(views)
     known = [view.connectors for view in told if view.connectors is not None]
     silent = [view for view in views if view.reason is not None]

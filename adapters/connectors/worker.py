@@ -1,4 +1,4 @@
-"""The REST interface of a Kafka Connect worker. Any worker answers for all of its cluster."""
+"""A client for the REST API of a Kafka Connect worker. Any worker can respond for its whole cluster."""
 
 from __future__ import annotations
 
@@ -35,26 +35,30 @@ _ALL: Final = "/connectors?expand=status&expand=info"
 BAD_REQUEST: Final = 400
 _NO_SUCH_METHOD: Final = 405
 NOT_IN_PATH: Final = "NOT_IN_PATH"
-"""Of the name of a connector that the worker cannot be asked about."""
+"""The error name for a connector whose name the worker does not accept in a URL."""
 _NOT_IN_PATHS: Final = frozenset("/%\\")
 _OF_WEB_SERVER: Final = re.compile(r"HTTP 400(\.$|: Ambiguous URI|: Suspicious Path)")
-"""It refuses an address without words, or with these; other words are the worker's, about what was asked."""
+"""Matches the web server's rejection of a URL. Any other HTTP 400 message comes from the worker and is about
+the request.
+"""
 _SINCE: Final = {
     ("PUT", "/stop"): "3.5",
     ("GET", "/offsets"): "3.5",
     ("PATCH", "/offsets"): "3.6",
     ("DELETE", "/offsets"): "3.6",
 }
-"""The release from which on workers know it."""
+"""The first Kafka Connect release that supports each endpoint."""
 _REBALANCE_S: Final = 2.0
 _PAUSE_S: Final = 0.1
 T = TypeVar("T")
 
 
 class Worker:
-    """Each question waits in a thread of its own: a worker that hangs holds nothing else up.
+    """An async client for one Connect worker. Each request runs in its own thread, so a hung worker blocks
+    nothing else.
 
-    ConnectionBroke: the question was sent, and what became of it is not known. Other NoAnswers: it was not sent.
+    `ConnectionBroke` means that a request was sent and its outcome is unknown. Any other `NoResponseError`
+    means that it was not sent.
     """
 
     def __init__(
@@ -66,65 +70,75 @@ class Worker:
         tls: TlsSettings | None = None,
         words: tuple[str, ...] = (),
     ) -> None:
-        """`words`: the option that names it, where a command needs it. ConfigError for unusable certificates."""
+        """Create a client. `words` are the command-line arguments that select this worker, if a command needs them.
+
+        Raises ConfigError if the certificates are unusable.
+        """
         self.url = address.url
         self.words = words
         self._timeout_s = timeout_s
         self._rest = Rest(address, timeout_s, via, tls)
         self._declared: dict[str, frozenset[str]] = {}
-        """Passwords by the class of the connector."""
+        """The names of the password settings, by connector class."""
         self._listing = Listing(self._passwords, self.url)
 
     async def connectors(self) -> tuple[Connector, ...]:
-        """All of them, with their tasks."""
+        """Fetch all connectors with their tasks."""
         return await self._in_thread(self._all)
 
     async def connector(self, name: str) -> Connector:
-        """Raises RequestError if there is none of this name."""
+        """Fetch one connector with its tasks. Raises RequestError if it does not exist."""
         return await self._in_thread(partial(self._one, name))
 
     async def cluster_id(self) -> str | None:
-        """Of the Kafka cluster that the workers belong to; None: not told."""
+        """Return the ID of the Kafka cluster that the worker uses, or None if it does not report one."""
         told = await self._in_thread(partial(self._rest.ask, "GET", "/"))
         return told.get("kafka_cluster_id") if isinstance(told, dict) else None
 
     async def kinds(self) -> tuple[str, ...]:
-        """The classes of connectors that it has."""
+        """Return the class names of the installed connector plugins."""
         return await self._in_thread(self._kinds)
 
     async def configuration(self, name: str) -> Configuration:
-        """Raises RequestError if there is no connector of this name."""
+        """Fetch a connector's config. Raises RequestError if the connector does not exist."""
         return await self._in_thread(partial(self._configuration, name))
 
     async def declared(self, values: Values) -> Configuration:
-        """Without values: what connectors of this class declare."""
+        """Return an empty config that lists the password settings of the connector class named in `values`."""
         return await self._in_thread(lambda: Configuration({}, self._passwords(_class_of(values))))
 
     async def check(self, name: str, values: Values) -> tuple[Setting, ...]:
-        """What the connector says of each setting; only of its class where the worker does not know that."""
+        """Validate a connector config and return the result for each setting.
+
+        If the class is not installed, the only result is an error for `connector.class`.
+        """
         return await self._in_thread(partial(self._check, name, values))
 
     async def active_topics(self, name: str) -> tuple[str, ...]:
-        """Those that it has read or written since it was made, or its topics were reset."""
+        """Return the topics that the connector has used since it was created or its active topics were reset."""
         told = await self._in_thread(partial(self._at, "GET", name, "/topics"))
         return self._read(lambda: tuple(sorted(map(str, told[name]["topics"]))))
 
     async def offsets(self, name: str) -> tuple[SourceOffset, ...]:
-        """How far it has come. RequestError by workers before 3.5."""
+        """Fetch a connector's offsets. Raises RequestError on workers older than 3.5."""
         told = await self._in_thread(partial(self._at, "GET", name, "/offsets"))
         return self._read(lambda: offsets_in(told))
 
     async def send(self, method: str, name: str, action: str = "", sent: Secret | None = None) -> Any:
-        """A change of one connector, as `PUT …/pause`; `sent`: JSON that goes with it. The answer's JSON, or None."""
+        """Send a request that changes a connector, such as `PUT …/pause`, and return the JSON response or None.
+
+        `sent` is the JSON request body.
+        """
         return await self._in_thread(partial(self._at, method, name, action, sent))
 
     async def create(self, name: str, values: Values, initial_state: str | None = None) -> None:
-        """Raises RequestError if there is one of this name."""
+        """Create a connector. Raises RequestError if the name is already in use."""
         beside = {} if initial_state is None else {"initial_state": initial_state}
         sent = Secret(json.dumps({"name": name, **beside, "config": _revealed(values)}))
         await self._in_thread(partial(self._insist, "POST", "/connectors", sent))
 
     async def _in_thread(self, work: Callable[[], T]) -> T:
+        """Run a blocking request in its own thread. Raises `ConnectionBroke` if it exceeds the timeout."""
         asked = start(work, f"ask {self.url}")
         await asyncio.wait([asked], timeout=self._timeout_s)
         if not asked.done():
@@ -135,7 +149,9 @@ class Worker:
         return outcome
 
     def _insist(self, method: str, path: str, sent: Secret | None = None) -> Any:
-        """Once more while the workers rebalance, which mostly takes a moment and has changed nothing."""
+        """Send a request, retrying briefly during a rebalance, which is usually short and means that nothing
+        was changed.
+        """
         until = time.monotonic() + min(_REBALANCE_S, self._timeout_s / 2)
         while True:
             try:
@@ -146,14 +162,17 @@ class Worker:
             time.sleep(_PAUSE_S)
 
     def _without_sent(self, refused: RequestError, sent: Secret) -> RequestError:
-        """Workers quote the values that they refuse."""
+        """Return a copy of the error with the request's secrets masked, because workers quote the values they reject."""
         told = json.loads(sent.reveal())
         config = told.get("config", told)
         shown = hidden(config, self._passwords(str(config.get(_CLASS))))
         return type(refused)(refused.code, refused.name, without_secrets(str(refused), shown))
 
     def _at(self, method: str, name: str, action: str = "", sent: Secret | None = None) -> Any:
-        """Of one connector. The web server of workers from 4.0 on takes no address with some signs in it."""
+        """Send a request to one connector's endpoint, explaining errors from old workers and rejected names.
+
+        From 4.0 on, the worker's web server rejects URLs that contain certain characters.
+        """
         try:
             return self._insist(method, f"/connectors/{quote(name, safe='')}{action}", sent)
         except RequestError as refused:
@@ -167,6 +186,7 @@ class Worker:
             raise RequestError(BAD_REQUEST, NOT_IN_PATH, text) from None
 
     def _all(self) -> tuple[Connector, ...]:
+        """Fetch all connectors in one request, or one by one if a missing plugin breaks the listing."""
         try:
             told = self._rest.ask("GET", _ALL)
         except RequestError as refused:
@@ -180,17 +200,18 @@ class Worker:
         return self._read(lambda: self._listing.read(told.values()))
 
     def _each(self) -> tuple[Connector, ...]:
-        """One by one: workers before 4 tell of none in their list when the plugin of one is gone."""
+        """Fetch the connectors one by one, because workers before 4.0 list none if any connector's plugin is missing."""
         found = []
         for name in self._read(lambda: list(map(str, self._rest.ask("GET", "/connectors")))):
             try:
                 found.append(self._one(name))
             except RequestError as refused:
-                if refused.code != NOT_FOUND:  # It was deleted meanwhile.
+                if refused.code != NOT_FOUND:  # A 404 means that the connector was just deleted.
                     raise
         return tuple(found)
 
     def _one(self, name: str) -> Connector:
+        """Fetch one connector, falling back to the full listing if its name is not accepted in a URL."""
         try:
             info, status = self._about(name), self._about(name, "/status")
         except RequestError as refused:
@@ -205,6 +226,7 @@ class Worker:
         return self._read(lambda: self._made(info, status))
 
     def _about(self, name: str, part: str = "") -> Any:
+        """GET a connector or one of its subresources. Raises RequestError with a clear message if it does not exist."""
         try:
             return self._at("GET", name, part)
         except RequestError as refused:
@@ -215,6 +237,7 @@ class Worker:
             ) from None
 
     def _made(self, info: Any, status: Any) -> Connector:
+        """Build a connector from its info and status responses, masking its declared passwords."""
         declared = self._passwords(str(info["config"].get(_CLASS)))
         return connector_in(info, status, declared, self.url)
 
@@ -226,6 +249,7 @@ class Worker:
         return Configuration(values, self._passwords(_class_of(values)))
 
     def _check(self, name: str, values: Values) -> tuple[Setting, ...]:
+        """Send a config to the plugin's validation endpoint, masking secrets in the results and errors."""
         kind = _class_of(values)
         shown = Configuration({}, self._passwords(kind)).shown(values)
         path = f"/connector-plugins/{quote(kind, safe='')}/config/validate"
@@ -243,7 +267,7 @@ class Worker:
         return self._read(lambda: settings_in(told, shown))
 
     def _classes(self) -> str:
-        """Those of its connectors, without their packages."""
+        """Return the installed connector classes, without their packages, as a comma-separated list."""
         return ", ".join(kind.rpartition(".")[2] for kind in self._kinds())
 
     def _kinds(self) -> tuple[str, ...]:
@@ -251,13 +275,14 @@ class Worker:
         return self._read(lambda: tuple(sorted({str(each["class"]) for each in told})))
 
     def _read(self, make: Callable[[], T]) -> T:
+        """Call a response parser, and raise ProtocolError if the response has an unexpected shape."""
         try:
             return make()
         except (LookupError, TypeError, ValueError, AttributeError):
             raise ProtocolError(f"{self.url} does not look like a Connect worker.") from None
 
     def _passwords(self, kind: str) -> frozenset[str] | None:
-        """What connectors of this class declare as such; None: it cannot be asked now."""
+        """Return the settings that a connector class declares as passwords (cached), or None if the lookup fails."""
         if kind not in self._declared:
             try:
                 told = self._rest.ask("GET", f"/connector-plugins/{quote(kind, safe='')}/config")
@@ -265,7 +290,7 @@ class Worker:
             except RequestError as refused:
                 if refused.code != NOT_FOUND:
                     return None
-                names = frozenset()  # Workers before 3.2 do not tell it, nor those that lost the class.
+                names = frozenset()  # The worker is older than 3.2, or no longer has the class.
             except (NoResponseError, ProtocolError, LookupError, TypeError):
                 return None
             self._declared[kind] = names
@@ -273,41 +298,43 @@ class Worker:
 
 
 def _is_no_such_path(refused: RequestError) -> bool:
-    """Of a connector that it does not have a worker says another sentence."""
+    """Return whether the error means that the endpoint does not exist. A missing connector has a different message."""
     return refused.code == _NO_SUCH_METHOD or (
         refused.code == NOT_FOUND and "HTTP 404 Not Found" in str(refused)
     )
 
 
 def configured(values: Values) -> Secret:
-    """As `PUT …/config` takes them."""
+    """Serialize config values as the JSON body of `PUT …/config`."""
     return Secret(json.dumps(_revealed(values)))
 
 
 def _revealed(values: Values) -> dict[str, str]:
+    """Return the config values as plain strings, with secrets exposed."""
     return {name: value.reveal() for name, value in values.items()}
 
 
 def _class_of(values: Values) -> str:
+    """Return the `connector.class` setting, or "" if it is missing."""
     return values[_CLASS].reveal() if _CLASS in values else ""
 
 
-# The HTTP of a worker's REST interface: one question, its answer as JSON, and every way to have none.
 class Rest:
-    """Waits for its answers.
+    """A blocking HTTP client that exchanges JSON with a Connect worker and maps failures to adapter errors.
 
-    ConnectionBroke: the question was sent, and what became of it is not known. Other NoAnswers: it was not sent.
+    `ConnectionBroke` means that a request was sent and its outcome is unknown. Any other `NoResponseError`
+    means that it was not sent.
     """
 
     def __init__(
         self, address: WebAddress, timeout_s: float, via: Route | None, tls: TlsSettings | None
     ) -> None:
-        """ConfigError for certificates that cannot be used."""
+        """Create a client. Raises ConfigError if the certificates are unusable."""
         self.url = address.url
         self._server = WebServer(address, timeout_s, via, web_context_of(tls), NoRedirects)
 
     def ask(self, method: str, path: str, sent: Secret | None = None) -> Any:
-        """`sent`: JSON."""
+        """Send a request with the optional JSON body `sent`, and return the parsed response, or None if it is empty."""
         try:
             body = self._server.ask(path, None if sent is None else sent.reveal().encode(), method)
         except urllib.error.HTTPError as error:

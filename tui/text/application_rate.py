@@ -1,4 +1,4 @@
-"""Messages a second that applications write, without what goes into Kafka's own topics."""
+"""The message rate produced by applications, excluding Kafka's internal topics."""
 
 from __future__ import annotations
 
@@ -9,25 +9,26 @@ from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.view import Point, RatesView
 
 _NOTHING: Final = 0.05
-"""What is left of two sums that are the same but for their rounding."""
+"""The rate below which the difference between two sums is treated as rounding error."""
 
 
 class Written(NamedTuple):
-    """Messages a second."""
+    """The cluster's messages per second, split into application topics and internal topics."""
 
     by_applications: float | None
-    """None: not known."""
+    """The rate for application topics, or None if unknown."""
     internal: float
 
 
 def written(rates: RatesView) -> Written:
+    """Split the cluster's current message rate into application traffic and internal traffic."""
     total = rates.per_s(CLUSTER)
     internal = sum(rates.per_s(name) or 0.0 for name in INTERNAL_TOPICS)
     return Written(None if total is None else _less(total, internal), internal)
 
 
 def application_history(rates: RatesView, span_s: float) -> tuple[Point, ...]:
-    """Of the cluster, as `RatesView.history` has it."""
+    """Return the cluster's message rate history over `span_s` seconds, excluding internal topics."""
     internal: dict[float, float] = {}
     for name in INTERNAL_TOPICS:
         for at, value in rates.history(name, span_s):
@@ -40,5 +41,6 @@ def application_history(rates: RatesView, span_s: float) -> tuple[Point, ...]:
 
 
 def _less(total: float, internal: float) -> float:
+    """Subtract the internal rate from the total, treating a tiny remainder as zero."""
     left = total - internal
     return left if not internal or left >= _NOTHING else 0.0
