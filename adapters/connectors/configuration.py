@@ -33,28 +33,28 @@ class Configuration:
         A secret of this config is also masked where the other values repeat it.
         """
         chosen = self.values if values is None else values
-        told = hidden(
+        masked_values = hidden(
             {name: value.reveal() for name, value in {**self.values, **chosen}.items()}, self.declared
         )
-        return {name: told[name] for name in chosen}
+        return {name: masked_values[name] for name in chosen}
 
     def changed(self, sets: Values, deletes: Collection[str] = ()) -> Values:
         """Return the values with `sets` applied and `deletes` removed. Raises ConfigError for an unresolvable `***`."""
-        kept = {name: value for name, value in self.values.items() if name not in deletes}
-        return {**kept, **self.meant(sets)}
+        retained = {name: value for name, value in self.values.items() if name not in deletes}
+        return {**retained, **self.meant(sets)}
 
     def meant(self, sets: Values) -> Values:
         """Return `sets`, replacing each value that equals its masked form with the current real value.
 
         Raises ConfigError if a `***` placeholder does not stand for a known value.
         """
-        shown, told = self.shown(), self.shown(sets)
+        masked_current, masked_new = self.shown(), self.shown(sets)
         values = {}
         for name, value in sets.items():
             text = value.reveal()
-            is_same = name in self.values and text == str(shown[name])
-            is_hidden = has_stars_for_secrets(text) or (text == MASK and isinstance(told[name], Secret))
-            was_hidden = name in self.values and str(shown[name]) != self.values[name].reveal()
+            is_same = name in self.values and text == str(masked_current[name])
+            is_hidden = has_stars_for_secrets(text) or (text == MASK and isinstance(masked_new[name], Secret))
+            was_hidden = name in self.values and str(masked_current[name]) != self.values[name].reveal()
             if not is_same and (is_hidden or (was_hidden and MASK in text)):
                 raise ConfigError(
                     f"{name} contains ***, a placeholder for a hidden value. Replace it with the real value."
@@ -78,8 +78,8 @@ class InvalidConfiguration(RequestError):
     """Raised when a connector rejects a config. `settings` holds the invalid settings."""
 
     def __init__(self, undone: str, settings: Collection[Setting]) -> None:
-        told = " ".join(f"{each.name}: {each.complaint}" for each in settings)
-        super().__init__(INVALID, "INVALID_CONFIG", f"{undone}: {told}")
+        details = " ".join(f"{setting.name}: {setting.complaint}" for setting in settings)
+        super().__init__(INVALID, "INVALID_CONFIG", f"{undone}: {details}")
         self.settings = tuple(settings)
 
 
@@ -90,17 +90,17 @@ def settings_in(answer: Any, shown: Mapping[str, str | Secret]) -> tuple[Setting
     """
     return tuple(
         Setting(
-            name=str(each["value"]["name"]),
-            documentation=str((each.get("definition") or {}).get("documentation") or ""),
-            complaint=_sentence(each["value"].get("errors") or (), shown),
+            name=str(entry["value"]["name"]),
+            documentation=str((entry.get("definition") or {}).get("documentation") or ""),
+            complaint=_format_errors(entry["value"].get("errors") or (), shown),
         )
-        for each in answer["configs"]
+        for entry in answer["configs"]
     )
 
 
-def _sentence(errors: Collection[Any], shown: Mapping[str, str | Secret]) -> str | None:
+def _format_errors(errors: Collection[Any], masked_config: Mapping[str, str | Secret]) -> str | None:
     """Join validation errors into one message, or return None. Secrets are masked because workers quote
     rejected values.
     """
-    told = dict.fromkeys(" ".join(str(error).split()).rstrip(".") for error in errors)
-    return without_secrets(f"{'; '.join(told)}.", shown) if told else None
+    messages = dict.fromkeys(" ".join(str(error).split()).rstrip(".") for error in errors)
+    return without_secrets(f"{'; '.join(messages)}.", masked_config) if messages else None

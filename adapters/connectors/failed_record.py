@@ -20,7 +20,7 @@ from ktui.adapters.groups.one_look import GroupReader
 from ktui.adapters.records.reading.record_stream import RecordStream
 
 _TOPIC: Final = r"'?(?P<topic>[\w.-]+)'?"
-_NAMED: Final = tuple(
+_LOCATION_PATTERNS: Final = tuple(
     re.compile(expression)
     for expression in (
         r"partition (?P<topic>[\w.-]+)-(?P<partition>\d+) at offset (?P<offset>\d+)",
@@ -29,11 +29,11 @@ _NAMED: Final = tuple(
     )
 )
 """The ways in which Kafka's consumer, Connect's records and many connectors print a record's location."""
-_ANSWER_S: Final = 5.0
-_PIECE: Final = 1 << 18
-_MOST_LOOKED_AT: Final = 2_000
+_RESPONSE_TIMEOUT_S: Final = 5.0
+_FETCH_BYTES: Final = 1 << 18
+_MAX_SCANNED_RECORDS: Final = 2_000
 """The maximum number of records scanned per partition. By default, a sink polls 500 at a time."""
-_MOST_PARTITIONS: Final = 50
+_MAX_PARTITIONS: Final = 50
 IsUnreadable = Callable[[bytes], bool]
 
 
@@ -47,7 +47,7 @@ class FailedAt(NamedTuple):
     is_exact: bool
 
 
-class _Unread(NamedTuple):
+class _UnconsumedRange(NamedTuple):
     """The offsets in one partition that a sink has not consumed yet."""
 
     reader: PartitionReader
@@ -58,7 +58,7 @@ class _Unread(NamedTuple):
 
 def named_in(trace: str | None) -> PartitionOffset | None:
     """Return the topic, partition and offset named in a stack trace, or None if it names none."""
-    for expression in _NAMED:
+    for expression in _LOCATION_PATTERNS:
         if found := expression.search(trace or ""):
             return PartitionOffset(found["topic"], int(found["partition"]), int(found["offset"]))
     return None
@@ -71,40 +71,46 @@ async def failed_record(
 
     Raises AdapterError if a request fails.
     """
-    if (named := named_in(trace)) is not None:
-        return FailedAt(named, is_exact=True)
-    unread = [one async for one in _unread(pool, snapshot, connector)]
-    is_unreadable = next((test for words, test in _CONVERTERS.items() if words in trace), None)
+    if (location := named_in(trace)) is not None:
+        return FailedAt(location, is_exact=True)
+    unread = [unconsumed async for unconsumed in _unconsumed_ranges(pool, snapshot, connector)]
+    is_unreadable = next((test for marker, test in _CONVERTERS.items() if marker in trace), None)
     if is_unreadable is not None:
-        found = await asyncio.gather(*(_first(one, is_unreadable) for one in unread[:_MOST_PARTITIONS]))
+        found = await asyncio.gather(
+            *(_find_unreadable_record(unconsumed, is_unreadable) for unconsumed in unread[:_MAX_PARTITIONS])
+        )
         place = next((place for place in found if place is not None), None)
         if place is not None:
             return FailedAt(place, is_exact=True)
     if len(unread) != 1:
         return None
-    (one,) = unread
-    return FailedAt(PartitionOffset(one.reader.topic.name, one.partition, one.first), is_exact=False)
+    (unconsumed,) = unread
+    return FailedAt(
+        PartitionOffset(unconsumed.reader.topic.name, unconsumed.partition, unconsumed.first), is_exact=False
+    )
 
 
-async def _committed(pool: BrokerPool, snapshot: ClusterSnapshot, group: str) -> Mapping[TopicPartition, int]:
+async def _committed_offsets(
+    pool: BrokerPool, snapshot: ClusterSnapshot, group: str
+) -> Mapping[TopicPartition, int]:
     """Fetch a consumer group's committed offsets by topic and partition."""
-    reader = GroupReader(pool, snapshot, timeout_s=_ANSWER_S)
+    reader = GroupReader(pool, snapshot, timeout_s=_RESPONSE_TIMEOUT_S)
     listed = (await reader.list_all()).get(group)
     details = {} if listed is None else await reader.details([listed])
     parts = (part for detail in details.values() for part in detail.parts or ())
     return {(part.topic, part.index): part.committed for part in parts if part.committed is not None}
 
 
-async def _unread(
+async def _unconsumed_ranges(
     pool: BrokerPool, snapshot: ClusterSnapshot, connector: Connector
-) -> AsyncIterator[_Unread]:
+) -> AsyncIterator[_UnconsumedRange]:
     """Yield each partition's range that the sink has yet to consume, from the earliest offset if it has no commit."""
     if connector.group is None:
         return
-    committed = await _committed(pool, snapshot, connector.group)
+    committed = await _committed_offsets(pool, snapshot, connector.group)
     names = {topic for topic, _ in committed}
     names |= {name for name in connector.topics if snapshot.topics.get(name) is not None}
-    client = KafkaClient(pool, timeout_s=_ANSWER_S)
+    client = KafkaClient(pool, timeout_s=_RESPONSE_TIMEOUT_S)
     for name in sorted(names):
         topic = await client.describe_topic(name)
         if topic is None:
@@ -116,32 +122,34 @@ async def _unread(
             start, end = readable.offsets.start, readable.offsets.stop
             first = max(start, committed.get((name, index), start))
             if first < end:
-                yield _Unread(reader, index, first, end)
+                yield _UnconsumedRange(reader, index, first, end)
 
 
-async def _first(unread: _Unread, is_unreadable: IsUnreadable) -> PartitionOffset | None:
+async def _find_unreadable_record(
+    unread: _UnconsumedRange, is_unreadable: IsUnreadable
+) -> PartitionOffset | None:
     """Return the location of the first record with an unreadable value or, if there is none, an unreadable key.
 
     A trace does not say whether the key or the value failed.
     """
     by_key: PartitionOffset | None = None
     stream = RecordStream(
-        unread.reader, unread.partition, range(unread.first, unread.end), fetch_bytes=_PIECE
+        unread.reader, unread.partition, range(unread.first, unread.end), fetch_bytes=_FETCH_BYTES
     )
-    looked_at = 0
-    while not stream.is_done and looked_at < _MOST_LOOKED_AT:
+    scanned = 0
+    while not stream.is_done and scanned < _MAX_SCANNED_RECORDS:
         records = await stream.read()
         for record in records:
-            place = PartitionOffset(record.topic, record.partition, record.offset)
+            location = PartitionOffset(record.topic, record.partition, record.offset)
             if record.value and is_unreadable(record.value):
-                return place
+                return location
             if by_key is None and record.key and is_unreadable(record.key):
-                by_key = place
-        looked_at += max(1, len(records))
+                by_key = location
+        scanned += max(1, len(records))
     return by_key
 
 
-def _is_no_json(data: bytes) -> bool:
+def _is_invalid_json(data: bytes) -> bool:
     try:
         json.loads(data)
     except (ValueError, RecursionError):
@@ -149,18 +157,18 @@ def _is_no_json(data: bytes) -> bool:
     return False
 
 
-def _has_no_schema(data: bytes) -> bool:
+def _lacks_schema_envelope(data: bytes) -> bool:
     """Return whether the data is not a JSON object with exactly the fields `schema` and `payload`."""
     try:
-        told = json.loads(data)
+        document = json.loads(data)
     except (ValueError, RecursionError):
         return True
-    return not isinstance(told, dict) or told.keys() != {"schema", "payload"}
+    return not isinstance(document, dict) or document.keys() != {"schema", "payload"}
 
 
 _CONVERTERS: Final[Mapping[str, IsUnreadable]] = {
-    'requires "schema" and "payload"': _has_no_schema,
-    "connect.json.JsonConverter": _is_no_json,
+    'requires "schema" and "payload"': _lacks_schema_envelope,
+    "connect.json.JsonConverter": _is_invalid_json,
     "Unknown magic byte": lambda data: data[:1] != b"\0",
 }
 """A test for the data that each converter cannot read, keyed by the text that identifies it in a trace."""

@@ -22,8 +22,8 @@ from ktui.adapters.connectors.model import RUNNING, UNASSIGNED, Connector
 from ktui.adapters.groups.requests.connect_groups import PROTOCOL, connect_workers
 from ktui.adapters.groups.requests.list_groups import list_groups
 
-_ANSWER_S: Final = 3.0
-_LISTED_S: Final = 60.0
+_RESPONSE_TIMEOUT_S: Final = 3.0
+_LIST_INTERVAL_S: Final = 60.0
 """The minimum interval between searches for missing worker groups, because brokers may have many other groups."""
 
 
@@ -31,17 +31,17 @@ class ConnectMembers:
     """A tracker of the Connect workers' groups on the brokers. A worker that is in none of them is considered gone."""
 
     def __init__(self, pool: LinkPool, snapshot: Callable[[], ClusterSnapshot]) -> None:
-        self._client = KafkaClient(pool, timeout_s=_ANSWER_S)
+        self._client = KafkaClient(pool, timeout_s=_RESPONSE_TIMEOUT_S)
         self._snapshot = snapshot
         self._coordinators: dict[str, int] = {}
         self._listed_at = -math.inf
-        self._is_found = False
+        self._has_all_groups = False
         """Whether every required group was described successfully in the last poll."""
         self._workers: dict[str, frozenset[str]] = {}
         """The last reported workers of each group."""
-        self._untold: set[str] = set()
+        self._stale_groups: set[str] = set()
         """The groups whose workers could not be read in the current poll."""
-        self._left: dict[str, frozenset[str]] = {}
+        self._departed: dict[str, frozenset[str]] = {}
         """The workers that were gone when the group was last read, by Connect cluster."""
 
     async def marked(self, connectors: Sequence[Connector]) -> tuple[Connector, ...]:
@@ -51,43 +51,45 @@ class ConnectMembers:
         """
         if not connectors:
             return ()
-        if not self._is_found and time.monotonic() - self._listed_at >= _LISTED_S:
-            await self._list()
-        self._is_found = True
-        await self._describe_all()
+        if not self._has_all_groups and time.monotonic() - self._listed_at >= _LIST_INTERVAL_S:
+            await self._discover_groups()
+        self._has_all_groups = True
+        await self._describe_all_groups()
         gone = {
-            connect: self._gone(connect, [each for each in connectors if each.connect == connect])
-            for connect in {each.connect for each in connectors}
+            connect: self._departed_workers(
+                connect, [connector for connector in connectors if connector.connect == connect]
+            )
+            for connect in {connector.connect for connector in connectors}
         }
-        return tuple(without_workers(each, gone[each.connect]) for each in connectors)
+        return tuple(without_workers(connector, gone[connector.connect]) for connector in connectors)
 
-    def _gone(self, connect: str, connectors: Iterable[Connector]) -> frozenset[str]:
+    def _departed_workers(self, connect: str, connectors: Iterable[Connector]) -> frozenset[str]:
         """Return the workers of one Connect cluster that have left its group, which is the group with any of
         its workers.
         """
-        named = {worker for each in connectors for worker in each.workers}
+        named = {worker for connector in connectors for worker in connector.workers}
         known = named | {urlsplit(connect).netloc}
         living = {name: workers for name, workers in self._workers.items() if workers & known}
-        self._is_found = self._is_found and bool(living)
+        self._has_all_groups = self._has_all_groups and bool(living)
         gone = frozenset(named.difference(*living.values()) if living else ())
-        if self._untold.isdisjoint(living):  # Otherwise, a worker that joined recently would look gone.
-            self._left[connect] = gone
-        return gone.intersection(self._left.get(connect, ()))
+        if self._stale_groups.isdisjoint(living):  # Otherwise, a worker that joined recently would look gone.
+            self._departed[connect] = gone
+        return gone.intersection(self._departed.get(connect, ()))
 
-    async def _describe_all(self) -> None:
+    async def _describe_all_groups(self) -> None:
         """Refresh the members of all known Connect groups, with one request per coordinator."""
         names: defaultdict[int, list[str]] = defaultdict(list)
         for name, broker in self._coordinators.items():
             names[broker].append(name)
-        await asyncio.gather(*(self._describe(broker, some) for broker, some in names.items()))
+        await asyncio.gather(*(self._describe_groups(broker, groups) for broker, groups in names.items()))
 
-    async def _list(self) -> None:
+    async def _discover_groups(self) -> None:
         """List the groups on all live brokers, and remember the coordinator of each Connect group."""
         brokers = [broker.id for broker in self._snapshot().brokers if broker.state is BrokerState.UP]
         if brokers:
             self._listed_at = time.monotonic()
 
-        async def ask(broker: int) -> None:
+        async def list_on_broker(broker: int) -> None:
             try:
                 listed = await self._client.on_broker(
                     ApiKey.LIST_GROUPS, broker, lambda link: list_groups(link, broker)
@@ -96,31 +98,35 @@ class ConnectMembers:
                 return
             self._coordinators |= {group.name: broker for group in listed if group.protocol == PROTOCOL}
 
-        await asyncio.gather(*map(ask, brokers))
+        await asyncio.gather(*map(list_on_broker, brokers))
 
-    async def _describe(self, broker: int, names: Sequence[str]) -> None:
+    async def _describe_groups(self, broker: int, names: Sequence[str]) -> None:
         """Refresh the members of groups on one coordinator, keeping the old members during a rebalance or
         coordinator move.
         """
         try:
-            told = await self._client.on_broker(
+            members = await self._client.on_broker(
                 ApiKey.DESCRIBE_GROUPS, broker, lambda link: connect_workers(link, names)
             )
         except AdapterError:
-            told = dict.fromkeys(names)
-        self._is_found = self._is_found and None not in told.values()
-        self._untold = self._untold - told.keys() | {name for name in told if told[name] is None}
-        self._workers |= {name: workers for name, workers in told.items() if workers is not None}
+            members = dict.fromkeys(names)
+        self._has_all_groups = self._has_all_groups and None not in members.values()
+        self._stale_groups = self._stale_groups - members.keys() | {
+            name for name in members if members[name] is None
+        }
+        self._workers |= {name: workers for name, workers in members.items() if workers is not None}
 
 
 def without_workers(connector: Connector, gone: Collection[str]) -> Connector:
     """Return the connector with its departed workers recorded, and anything running on them marked UNASSIGNED."""
-    lost = sorted({worker for worker, state in connector.places if worker in gone and state in _WANTED})
+    lost = sorted(
+        {worker for worker, state in connector.places if worker in gone and state in _ACTIVE_STATES}
+    )
     if not lost:
         return connector
 
-    def state(told: str, worker: str) -> str:
-        return UNASSIGNED if told == RUNNING and worker in gone else told
+    def state(reported: str, worker: str) -> str:
+        return UNASSIGNED if reported == RUNNING and worker in gone else reported
 
     return replace(
         connector,
@@ -130,4 +136,4 @@ def without_workers(connector: Connector, gone: Collection[str]) -> Connector:
     )
 
 
-_WANTED: Final = frozenset({RUNNING, UNASSIGNED})
+_ACTIVE_STATES: Final = frozenset({RUNNING, UNASSIGNED})

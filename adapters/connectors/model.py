@@ -118,9 +118,11 @@ class Connector:
         """Return a message that names the connector's departed workers, or None if there are none."""
         if not self.gone:
             return None
-        one = len(self.gone) == 1
-        who = f"{'worker' if one else 'workers'} {', '.join(self.gone)} {'is' if one else 'are'}"
-        return f"its {who} gone, and no other worker has taken over yet"
+        is_single = len(self.gone) == 1
+        subject = (
+            f"{'worker' if is_single else 'workers'} {', '.join(self.gone)} {'is' if is_single else 'are'}"
+        )
+        return f"its {subject} gone, and no other worker has taken over yet"
 
     @property
     def worst_since(self) -> float | None:
@@ -147,37 +149,44 @@ class Connector:
 
 def each_cluster_once(told: Iterable[Sequence[Connector]]) -> list[Sequence[Connector]]:
     """Return the workers' connector lists, dropping any that repeat another worker of the same cluster."""
-    found: list[Sequence[Connector]] = []
+    unique: list[Sequence[Connector]] = []
     for connectors in told:
-        if not connectors or not any(tell_the_same(connectors, known) for known in found):
-            found.append(connectors)
-    return found
+        if not connectors or not any(tell_the_same(connectors, known) for known in unique):
+            unique.append(connectors)
+    return unique
 
 
 def tell_the_same(some: Sequence[Connector], others: Sequence[Connector]) -> bool:
     """Return whether two lists have the same connectors, each with an equal config and a worker in common."""
-    return {each.name for each in some} == {each.name for each in others} and all(_are_same(some, others))
+    return {connector.name for connector in some} == {connector.name for connector in others} and all(
+        _compare_by_name(some, others)
+    )
 
 
 def share_any(some: Sequence[Connector], others: Sequence[Connector]) -> bool:
     """Return whether two lists have at least one connector in common, judged by name, config and workers."""
-    return any(_are_same(some, others))
+    return any(_compare_by_name(some, others))
 
 
-def _are_same(some: Sequence[Connector], others: Sequence[Connector]) -> Iterator[bool]:
+def _compare_by_name(connectors: Sequence[Connector], others: Sequence[Connector]) -> Iterator[bool]:
     """Yield, for each name in both lists, whether the two connectors have equal configs and overlapping workers."""
-    by_name = {each.name: each for each in others}
-    for one in some:
-        other = by_name.get(one.name)
+    by_name = {candidate.name: candidate for candidate in others}
+    for connector in connectors:
+        other = by_name.get(connector.name)
         if other is not None:
-            is_near = one.workers == other.workers or not one.workers.isdisjoint(other.workers)
-            yield is_near and one.config == other.config
+            shares_worker = connector.workers == other.workers or not connector.workers.isdisjoint(
+                other.workers
+            )
+            yield shares_worker and connector.config == other.config
 
 
 def told_apart(connectors: tuple[Connector, ...]) -> tuple[Connector, ...]:
     """Return the connectors with `has_twin` set on those that share a name."""
-    names = Counter(each.name for each in connectors)
-    return tuple(replace(each, has_twin=True) if names[each.name] > 1 else each for each in connectors)
+    names = Counter(connector.name for connector in connectors)
+    return tuple(
+        replace(connector, has_twin=True) if names[connector.name] > 1 else connector
+        for connector in connectors
+    )
 
 
 def worst_first(connector: Connector) -> tuple[int, int, str]:
@@ -203,7 +212,7 @@ class ConnectorsView:
     @cached_property
     def by_name(self) -> Mapping[str, Connector]:
         """Return the connectors indexed by `Connector.key`."""
-        return {each.key: each for each in self.connectors or ()}
+        return {connector.key: connector for connector in self.connectors or ()}
 
     @property
     def is_asked(self) -> bool:

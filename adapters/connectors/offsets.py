@@ -15,8 +15,8 @@ from ktui.adapters.routes.masked import masked
 from ktui.frozen import frozen
 
 _TOPIC, _PARTITION, _OFFSET = "kafka_topic", "kafka_partition", "kafka_offset"
-_HIDDEN: Final = "://***@"
-_TYPED: Final = re.compile(r"\s*(.+?)\s*:\s*(\d+)\s*=\s*(\d+)\s*")
+_MASKED_CREDENTIALS: Final = "://***@"
+_OFFSET_PATTERN: Final = re.compile(r"\s*(.+?)\s*:\s*(\d+)\s*=\s*(\d+)\s*")
 
 Fields = frozenset[tuple[str, str]]
 
@@ -33,19 +33,19 @@ class SourceOffset:
         """Return the partition for display, such as `orders:3` for a sink, with credentials masked."""
         if self.partition.keys() == {_TOPIC, _PARTITION}:
             return f"{self.partition[_TOPIC]}:{self.partition[_PARTITION]}"
-        return without_logins(_text(self.partition))
+        return without_logins(_format_fields(self.partition))
 
     @property
     def told(self) -> str:
         """Return the offset for display, with credentials masked."""
         if self.offset is not None and self.offset.keys() == {_OFFSET}:
             return str(self.offset[_OFFSET])
-        return "none" if self.offset is None else without_logins(_text(self.offset))
+        return "none" if self.offset is None else without_logins(_format_fields(self.offset))
 
     @property
     def place(self) -> Fields:
         """Return a hashable key that identifies the partition regardless of field order."""
-        return _fields(self.partition)
+        return _normalize_fields(self.partition)
 
     def is_at(self, other: SourceOffset | None) -> bool:
         """Return whether both offsets resume from the same position. An `other` of None means that there is no
@@ -53,7 +53,7 @@ class SourceOffset:
         """
         if self.offset is None or other is None or other.offset is None:
             return self.offset is None and (other is None or other.offset is None)
-        return _fields(self.offset) == _fields(other.offset)
+        return _normalize_fields(self.offset) == _normalize_fields(other.offset)
 
     @property
     def document(self) -> dict[str, Any]:
@@ -63,7 +63,7 @@ class SourceOffset:
 
 def offsets_in(document: Any) -> tuple[SourceOffset, ...]:
     """Parse the REST API's offsets document. Raises LookupError, TypeError or a similar error if it is malformed."""
-    return tuple(_offset(each["partition"], each["offset"]) for each in document["offsets"])
+    return tuple(_create_offset(entry["partition"], entry["offset"]) for entry in document["offsets"])
 
 
 def read_offsets(path: str | Path) -> tuple[SourceOffset, ...]:
@@ -77,7 +77,7 @@ def read_offsets(path: str | Path) -> tuple[SourceOffset, ...]:
         raise ConfigError(
             f'{path} contains no offsets. Expected {{"offsets": [{{"partition": {{…}}, "offset": {{…}}}}]}}.'
         )
-    if _HIDDEN in json.dumps(document):
+    if _MASKED_CREDENTIALS in json.dumps(document):
         raise ConfigError(
             f"{path} contains ***, a placeholder for hidden credentials. Replace it with the real value."
         )
@@ -86,7 +86,7 @@ def read_offsets(path: str | Path) -> tuple[SourceOffset, ...]:
 
 def shown(offsets: Iterable[SourceOffset]) -> dict[str, Any]:
     """Return the offsets as a REST API document with credentials masked, for display."""
-    found: dict[str, Any] = json.loads(masked(json.dumps({"offsets": [each.document for each in offsets]})))
+    found: dict[str, Any] = json.loads(masked(json.dumps({"offsets": [entry.document for entry in offsets]})))
     return found
 
 
@@ -97,32 +97,32 @@ def parse_offsets(typed: Iterable[str]) -> Sequence[SourceOffset]:
     """
     found: dict[Fields, SourceOffset] = {}
     for text in typed:
-        match = _TYPED.fullmatch(text)
+        match = _OFFSET_PATTERN.fullmatch(text)
         if match is None:
             raise ConfigError(f"{text!r} is not a valid offset. Expected TOPIC:PARTITION=OFFSET.")
         partition = {_TOPIC: match[1], _PARTITION: int(match[2])}
-        one = SourceOffset(partition, {_OFFSET: int(match[3])})
-        if one.place in found:
-            raise ConfigError(f"{one.where} has two offsets. Pass only one --offset for it.")
-        found[one.place] = one
+        offset = SourceOffset(partition, {_OFFSET: int(match[3])})
+        if offset.place in found:
+            raise ConfigError(f"{offset.where} has two offsets. Pass only one --offset for it.")
+        found[offset.place] = offset
     return tuple(found.values())
 
 
 def with_typed(offsets: Iterable[SourceOffset], typed: Iterable[SourceOffset]) -> tuple[SourceOffset, ...]:
     """Merge offsets from a file with typed ones, which take priority. Workers also use the last entry per partition."""
-    return tuple({each.place: each for each in (*offsets, *typed)}.values())
+    return tuple({entry.place: entry for entry in (*offsets, *typed)}.values())
 
 
-def _offset(partition: Mapping[str, Any], offset: Mapping[str, Any] | None) -> SourceOffset:
+def _create_offset(partition: Mapping[str, Any], offset: Mapping[str, Any] | None) -> SourceOffset:
     """Create an offset from copies of the JSON mappings, which fails if either is not a mapping."""
     return SourceOffset(dict(partition.items()), None if offset is None else dict(offset.items()))
 
 
-def _fields(value: Mapping[str, Any]) -> Fields:
+def _normalize_fields(value: Mapping[str, Any]) -> Fields:
     """Return a JSON object's fields as a comparable set in which `"7"` equals 7, as it does for workers."""
     return frozenset((name, json.dumps(part, sort_keys=True).strip('"')) for name, part in value.items())
 
 
-def _text(value: Mapping[str, Any]) -> str:
+def _format_fields(value: Mapping[str, Any]) -> str:
     """Format a connector-defined partition or offset as `name=value` pairs, such as `file=orders.csv`."""
     return "  ".join(f"{name}={part}" for name, part in value.items())

@@ -18,7 +18,7 @@ RESTART_S: Final = 120.0
 def connector_problems(view: ConnectorsView, now: float) -> Iterator[Problem]:
     """Yield a problem for each connector that has failed or lost a worker."""
     for connector in view.in_trouble:
-        yield _problem(connector, now)
+        yield _build_problem(connector, now)
 
 
 def are_known(view: ConnectorsView) -> bool:
@@ -28,7 +28,11 @@ def are_known(view: ConnectorsView) -> bool:
 
 def keys_by_group(view: ConnectorsView) -> Mapping[str, tuple[str, ...]]:
     """Return the possible problem keys of each unhealthy sink connector, by its consumer group."""
-    return {connector.group: _keys(connector) for connector in view.in_trouble if connector.group is not None}
+    return {
+        connector.group: _problem_keys(connector)
+        for connector in view.in_trouble
+        if connector.group is not None
+    }
 
 
 def changes_at(view: ConnectorsView, now: float) -> float:
@@ -36,40 +40,43 @@ def changes_at(view: ConnectorsView, now: float) -> float:
 
     The problems change at that time even without new data.
     """
-    known = (_since(each) for each in view.in_trouble if not each.can_restart)
-    return min((at for since in known if since is not None and (at := since + RESTART_S) > now), default=inf)
+    start_times = (_problem_start(connector) for connector in view.in_trouble if not connector.can_restart)
+    return min(
+        (deadline for since in start_times if since is not None and (deadline := since + RESTART_S) > now),
+        default=inf,
+    )
 
 
-def _about(connector: Connector) -> About:
+def _problem_subject(connector: Connector) -> About:
     """Return the `About` value that identifies the connector in a problem."""
     return About(connector=connector.key, connect=connector.connect if connector.has_twin else None)
 
 
-def _keys(connector: Connector) -> tuple[str, ...]:
+def _problem_keys(connector: Connector) -> tuple[str, ...]:
     """Return the keys of the connector's two possible problems: connector failed and task failed."""
-    about = _about(connector)
+    about = _problem_subject(connector)
     return key_of(Kind.CONNECTOR_FAILED, about), key_of(Kind.TASK_FAILED, about)
 
 
-def _problem(connector: Connector, now: float) -> Problem:
+def _build_problem(connector: Connector, now: float) -> Problem:
     """Build the problem for an unhealthy connector, with its severity and suggested action."""
-    since = _since(connector)
+    since = _problem_start(connector)
     is_restarting = not connector.can_restart and since is not None and now - since < RESTART_S
-    is_red = not connector.running and not is_restarting
+    is_critical = not connector.running and not is_restarting
     count = len(connector.tasks)
-    is_itself = connector.state == FAILED or connector.running == count
+    is_connector_level = connector.state == FAILED or connector.running == count
     return Problem(
-        Kind.CONNECTOR_FAILED if is_itself else Kind.TASK_FAILED,
-        _about(connector),
-        Severity.RED if is_red else Severity.AMBER,
+        Kind.CONNECTOR_FAILED if is_connector_level else Kind.TASK_FAILED,
+        _problem_subject(connector),
+        Severity.RED if is_critical else Severity.AMBER,
         since,
         Effect(tasks=count, tasks_running=connector.running) if count else NO_EFFECT,
         Act.RESTART if connector.can_restart else Act.WAIT if is_restarting else Act.START,
-        _reason(connector),
+        _failure_reason(connector),
     )
 
 
-def _since(connector: Connector) -> float | None:
+def _problem_start(connector: Connector) -> float | None:
     """Return when the connector or its first affected task stopped running, or None if any such time is unknown."""
     if connector.can_restart:
         return connector.worst_since
@@ -78,11 +85,11 @@ def _since(connector: Connector) -> float | None:
     return None if None in known else min((since for since in known if since is not None), default=None)
 
 
-def _reason(connector: Connector) -> str | None:
+def _failure_reason(connector: Connector) -> str | None:
     """Return the root cause from the first available stack trace, or else a message about departed workers."""
     traces = (connector.trace, *(task.trace for task in connector.failed))
-    return next((cause for trace in traces if (cause := _cause(trace)) is not None), connector.loss)
+    return next((cause for trace in traces if (cause := _cached_cause(trace)) is not None), connector.loss)
 
 
-_cause: Final = lru_cache(maxsize=1_000)(cause_of)
+_cached_cause: Final = lru_cache(maxsize=1_000)(cause_of)
 """A cached trace summary, because traces are long and stay the same for days."""

@@ -11,34 +11,34 @@ from ktui.adapters.common.masking import MASK
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.routes.masked import masked
 
-_NAMES: Final = (
+_SECRET_NAME_PATTERN: Final = (
     r"passw|passphrase|pwd|secret|token|credential|jaas|authorization|cookie|user[._-]?info|keystore[._-]?key"
     r"|key[._-]?pem"
     r"|(?:private|api|access|account|shared|encryption|license|subscription|functions|auth)[._-]?key"
 )
-_SOUNDS_SECRET: Final = re.compile(_NAMES, re.IGNORECASE)
+_SECRET_NAME: Final = re.compile(_SECRET_NAME_PATTERN, re.IGNORECASE)
 _SETTING: Final = re.compile(r"""(?<![\w.-])([\w.-]++)\\*+["']?+[^\S\n]*+[=:][^\S\n]*+""")
 """Matches the start of an assignment, such as `password=` or `"token": `. It scans each word once, because
 traces are long and numerous.
 """
-_NO_SETTING: Final = re.compile(r"(?:exception|error)$", re.IGNORECASE)
-_BEFORE_OTHERS: Final = ("//", "@", "configuration ")
+_EXCEPTION_NAME: Final = re.compile(r"(?:exception|error)$", re.IGNORECASE)
+_NON_SETTING_PREFIXES: Final = ("//", "@", "configuration ")
 """Text that precedes a host and port, or a worker's complaint about a setting, instead of an assignment."""
 _VALUE: Final = re.compile(
     r"""(?P<quote>\\*+["'])(?:(?!(?<!\\)(?P=quote)).)*+(?:(?P=quote)|$)|\[[^]]*+\]?|[^\s&;,"'\[][^\s&;,"']*+""",
     re.MULTILINE,
 )
 """Matches an assigned value, including in JSON that is embedded in a JSON string with escaped quotes."""
-_LOGIN: Final = re.compile(r"""[^\s,;"'\\][^,;"'\\\n]*+""")
+_AUTHORIZATION_VALUE: Final = re.compile(r"""[^\s,;"'\\][^,;"'\\\n]*+""")
 """Matches the whole value of an Authorization header, because schemes vary and the secret is the second word."""
 _BEARER: Final = re.compile(r"([Bb](?:earer|EARER|asic|ASIC)\s++)(?=\S*?(?:\d|[a-z][A-Z]))[\w.~+/=-]{8,}+")
 _ORACLE: Final = re.compile(r"(jdbc:oracle:\w{1,20}+:)[^@\s]{1,1000}+@")
-_ANY: Final = "s3cr3tWord"
-_SHORTEST: Final = 4
+_PROBE_SECRET: Final = "s3cr3tWord"
+_MIN_SECRET_LENGTH: Final = 4
 """The length below which a secret is not searched for in traces, because it would match parts of ordinary words."""
-_ORDINARY: Final = re.compile(r"[a-z]+[_-]?\d{0,4}|\d{1,5}", re.IGNORECASE)
+_COMMON_WORD: Final = re.compile(r"[a-z]+[_-]?\d{0,4}|\d{1,5}", re.IGNORECASE)
 """Matches passwords that are likely to name other things too, such as `postgres` or `kafka1`."""
-_AS_LOGIN: Final = r"((?<![\w./:-])[\w.-]++[/:]|(?<!\S)-\w\s++)"
+_PASSWORD_PREFIX: Final = r"((?<![\w./:-])[\w.-]++[/:]|(?<!\S)-\w\s++)"
 """Matches the text before a password in a command or connection string: `me/`, `me:` or `-p `."""
 
 
@@ -49,17 +49,17 @@ def hidden(config: Mapping[str, Any], declared: Collection[str] | None) -> dict[
     is hidden.
     """
     secrets = {
-        name: Secret(_text(value))
+        name: Secret(_to_text(value))
         for name, value in config.items()
-        if declared is None or name in declared or _SOUNDS_SECRET.search(name)
+        if declared is None or name in declared or _SECRET_NAME.search(name)
     }
     return {
-        name: secrets[name] if name in secrets else _without_repeated(_text(value), secrets)
+        name: secrets[name] if name in secrets else _mask_repeated_secrets(_to_text(value), secrets)
         for name, value in config.items()
     }
 
 
-def _without_repeated(text: str, secrets: Mapping[str, Secret]) -> str:
+def _mask_repeated_secrets(text: str, secrets: Mapping[str, Secret]) -> str:
     """Mask the secrets of other settings within a config value.
 
     A secret that is a common word is masked only in a password position, because masking it elsewhere would
@@ -68,10 +68,10 @@ def _without_repeated(text: str, secrets: Mapping[str, Secret]) -> str:
     special = {}
     for name, secret in secrets.items():
         word = secret.reveal()
-        if _ORDINARY.fullmatch(word) is None:
+        if _COMMON_WORD.fullmatch(word) is None:
             special[name] = secret
-        elif len(word) >= _SHORTEST and word in text:
-            text = re.sub(rf"{_AS_LOGIN}{re.escape(word)}(?![\w./:-])", rf"\g<1>{MASK}", text)
+        elif len(word) >= _MIN_SECRET_LENGTH and word in text:
+            text = re.sub(rf"{_PASSWORD_PREFIX}{re.escape(word)}(?![\w./:-])", rf"\g<1>{MASK}", text)
     return without_secrets(text, special)
 
 
@@ -82,7 +82,7 @@ def without_secrets(trace: str, config: Mapping[str, str | Secret]) -> str:
     """
     secrets = {value.reveal() for value in config.values() if isinstance(value, Secret)}
     for secret in sorted(secrets, key=len, reverse=True):
-        if len(secret) >= _SHORTEST:
+        if len(secret) >= _MIN_SECRET_LENGTH:
             trace = trace.replace(secret, MASK)
     return without_logins(trace)
 
@@ -93,37 +93,39 @@ def without_logins(text: str) -> str:
     parts: list[str] = []
     end = 0
     for setting in _SETTING.finditer(text):
-        if setting.start() >= end and _is_secret(setting):
+        if setting.start() >= end and _is_secret_assignment(setting):
             is_header = setting[1].lower().endswith("authorization")
-            value = (is_header and _LOGIN.match(text, setting.end())) or _VALUE.match(text, setting.end())
+            value = (is_header and _AUTHORIZATION_VALUE.match(text, setting.end())) or _VALUE.match(
+                text, setting.end()
+            )
             if value:
                 parts += text[end : setting.end()], MASK
                 end = value.end()
     return _BEARER.sub(rf"\g<1>{MASK}", "".join((*parts, text[end:])))
 
 
-def _is_secret(setting: re.Match[str]) -> bool:
+def _is_secret_assignment(setting: re.Match[str]) -> bool:
     """Return whether a matched `name=` or `name:` introduces a secret value."""
     start = setting.start()
-    return _names_secret(setting[1]) and not setting.string[max(0, start - 14) : start].endswith(
-        _BEFORE_OTHERS
+    return _is_secret_name(setting[1]) and not setting.string[max(0, start - 14) : start].endswith(
+        _NON_SETTING_PREFIXES
     )
 
 
 @lru_cache(maxsize=4096)
-def _names_secret(word: str) -> bool:
+def _is_secret_name(word: str) -> bool:
     """Return whether a word looks like the name of a secret and not of an exception. Cached, because traces
     repeat words.
     """
-    return _SOUNDS_SECRET.search(word) is not None and _NO_SETTING.search(word) is None
+    return _SECRET_NAME.search(word) is not None and _EXCEPTION_NAME.search(word) is None
 
 
 def has_stars_for_secrets(text: str) -> bool:
     """Return whether the text contains `***` in a position where a credential would have been masked."""
-    asked = text.replace(MASK, _ANY)
-    return without_logins(asked).count(_ANY) < asked.count(_ANY)
+    probe = text.replace(MASK, _PROBE_SECRET)
+    return without_logins(probe).count(_PROBE_SECRET) < probe.count(_PROBE_SECRET)
 
 
-def _text(value: Any) -> str:
+def _to_text(value: Any) -> str:
     """Convert a config value to a string, with None as the empty string."""
     return "" if value is None else str(value)

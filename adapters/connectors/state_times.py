@@ -12,7 +12,7 @@ Part: TypeAlias = tuple[str, int | None]
 """A connector name and a task ID, or None for the connector instance itself."""
 
 
-class _Held(NamedTuple):
+class _ObservedState(NamedTuple):
     """The state and stack trace of a connector or task at one poll."""
 
     state: str
@@ -24,11 +24,13 @@ def with_times(connectors: Iterable[Connector], times: Mapping[Part, float | Non
     """Return the connectors with `since` set on them and their tasks from `times`, in seconds since the epoch."""
     return tuple(
         replace(
-            each,
-            since=times.get((each.name, None)),
-            tasks=tuple(replace(task, since=times.get((each.name, task.id))) for task in each.tasks),
+            connector,
+            since=times.get((connector.name, None)),
+            tasks=tuple(
+                replace(task, since=times.get((connector.name, task.id))) for task in connector.tasks
+            ),
         )
-        for each in connectors
+        for connector in connectors
     )
 
 
@@ -40,25 +42,33 @@ class StateTimes:
     """
 
     def __init__(self) -> None:
-        self._held: dict[Part, _Held] | None = None
+        self._observed: dict[Part, _ObservedState] | None = None
         self._times: dict[Part, float | None] = {}
 
     def dated(self, connectors: Sequence[Connector], now: float) -> tuple[Connector, ...]:
         """Record the states from a poll at `now`, and return the connectors with their state start times."""
-        held, self._held = self._held, dict(_states(connectors))
+        previous, self._observed = self._observed, dict(_instance_states(connectors))
         self._times = {
-            part: self._times.get(part) if held is None or held.get(part) == state else now
-            for part, state in self._held.items()
+            instance: self._times.get(instance)
+            if previous is None or previous.get(instance) == state
+            else now
+            for instance, state in self._observed.items()
         }
         return with_times(connectors, self._times)
 
     def learn(self, told: Mapping[Part, float]) -> None:
         """Fill in the start times of states that began before the first poll."""
-        self._times |= {part: at for part, at in told.items() if self._times.get(part, at) is None}
+        self._times |= {
+            instance: timestamp
+            for instance, timestamp in told.items()
+            if self._times.get(instance, timestamp) is None
+        }
 
 
-def _states(connectors: Iterable[Connector]) -> Iterator[tuple[Part, _Held]]:
+def _instance_states(connectors: Iterable[Connector]) -> Iterator[tuple[Part, _ObservedState]]:
     """Yield the ID and observed state of each connector and task."""
-    for each in connectors:
-        yield (each.name, None), _Held(each.state, each.trace)
-        yield from (((each.name, task.id), _Held(task.state, task.trace)) for task in each.tasks)
+    for connector in connectors:
+        yield (connector.name, None), _ObservedState(connector.state, connector.trace)
+        yield from (
+            ((connector.name, task.id), _ObservedState(task.state, task.trace)) for task in connector.tasks
+        )

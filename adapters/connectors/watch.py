@@ -19,7 +19,7 @@ from ktui.adapters.connectors.worker import Worker
 log = logging.getLogger(__name__)
 
 PERIOD_S: Final = 2.0
-_REST: Final = 3
+_IDLE_FACTOR: Final = 3
 """The minimum pause after a poll, as a multiple of its duration. Thousands of traces add up to several megabytes."""
 
 ReadTimes = Callable[[Sequence[Connector]], Awaitable[Mapping[Part, float] | None]]
@@ -30,12 +30,12 @@ ReadMembers = Callable[[Sequence[Connector]], Awaitable[tuple[Connector, ...]]]
 """A function that returns the connectors with their departed workers marked."""
 
 
-async def _as_told(connectors: Sequence[Connector]) -> tuple[Connector, ...]:
+async def _skip_membership_check(connectors: Sequence[Connector]) -> tuple[Connector, ...]:
     """Return the connectors unchanged. This is the default `ReadMembers`."""
     return tuple(connectors)
 
 
-async def _unknown(connectors: Sequence[Connector]) -> Mapping[Part, float]:
+async def _no_state_times(connectors: Sequence[Connector]) -> Mapping[Part, float]:
     """Return no state start times. This is the default `ReadTimes`."""
     del connectors
     return {}
@@ -51,59 +51,59 @@ class ConnectorWatch:
         self,
         worker: Worker,
         take: Callable[[ConnectorsView], None],
-        read_times: ReadTimes = _unknown,
-        read_members: ReadMembers = _as_told,
+        read_times: ReadTimes = _no_state_times,
+        read_members: ReadMembers = _skip_membership_check,
     ) -> None:
         self._worker = worker
-        self._take = take
+        self._publish = take
         self._read_times = read_times
         self._read_members = read_members
         self._times = StateTimes()
-        self._dating: asyncio.Task[None] | None = None
-        self._view = ConnectorsView()
+        self._times_task: asyncio.Task[None] | None = None
+        self._snapshot = ConnectorsView()
         self.pace = 1.0
 
     async def run(self) -> None:
         """Poll until cancelled, regardless of worker errors."""
-        self._take(self._view)
+        self._publish(self._snapshot)
         try:
             while True:
-                asked_at = time.monotonic()
-                view = await self._look()
-                if view != self._view:
-                    self._view = view
-                    self._take(view)
-                took_s = 0.0 if view.reason is not None else time.monotonic() - asked_at
-                await asyncio.sleep(max(PERIOD_S * self.pace - took_s, _REST * took_s))
+                started_at = time.monotonic()
+                snapshot = await self._poll()
+                if snapshot != self._snapshot:
+                    self._snapshot = snapshot
+                    self._publish(snapshot)
+                took_s = 0.0 if snapshot.reason is not None else time.monotonic() - started_at
+                await asyncio.sleep(max(PERIOD_S * self.pace - took_s, _IDLE_FACTOR * took_s))
         finally:
-            if self._dating is not None:
-                self._dating.cancel()
+            if self._times_task is not None:
+                self._times_task.cancel()
 
-    async def _look(self) -> ConnectorsView:
+    async def _poll(self) -> ConnectorsView:
         """List the connectors once. On failure, return the previous snapshot with the error added."""
         try:
-            found = await self._read_members(await self._worker.connectors())
-            if self._dating is None:
-                self._dating = asyncio.create_task(self._learn_times(found))
-            return ConnectorsView(self._times.dated(found, time.time()), None)
+            connectors = await self._read_members(await self._worker.connectors())
+            if self._times_task is None:
+                self._times_task = asyncio.create_task(self._load_state_times(connectors))
+            return ConnectorsView(self._times.dated(connectors, time.time()), None)
         except AdapterError as error:
             reason = str(error)
         except Exception as error:
             log.exception("failed to list connectors")
             reason = f"unexpected {type(error).__name__}; see the log"
-        since = self._view.since if self._view.reason is not None else time.time()
-        return replace(self._view, reason=reason, since=since)
+        since = self._snapshot.since if self._snapshot.reason is not None else time.time()
+        return replace(self._snapshot, reason=reason, since=since)
 
-    async def _learn_times(self, found: Sequence[Connector]) -> None:
+    async def _load_state_times(self, connectors: Sequence[Connector]) -> None:
         """Load the start times of the initial states for the next poll to show.
 
         This can take several seconds, so it runs once in the background.
         """
-        told = await self._read_times(found)
-        if told is None:
-            self._dating = None
+        times = await self._read_times(connectors)
+        if times is None:
+            self._times_task = None
         else:
-            self._times.learn(told)
+            self._times.learn(times)
 
 
 class ConnectorWatches:
@@ -113,32 +113,32 @@ class ConnectorWatches:
         self,
         workers: Sequence[Worker],
         take: Callable[[ConnectorsView], None],
-        read_times: ReadTimes = _unknown,
-        read_members: ReadMembers = _as_told,
+        read_times: ReadTimes = _no_state_times,
+        read_members: ReadMembers = _skip_membership_check,
     ) -> None:
-        self._take = take
-        self._views = [ConnectorsView() for _ in workers]
-        self._pairs = Pairs()
-        self._watches = [
-            ConnectorWatch(worker, partial(self._told, place), read_times, read_members)
-            for place, worker in enumerate(workers)
+        self._publish = take
+        self._snapshots = [ConnectorsView() for _ in workers]
+        self._grouping = Pairs()
+        self._pollers = [
+            ConnectorWatch(worker, partial(self._update_snapshot, index), read_times, read_members)
+            for index, worker in enumerate(workers)
         ]
 
     async def run(self) -> None:
         """Run all pollers until cancelled."""
         async with asyncio.TaskGroup() as tasks:
-            for watch in self._watches:
-                tasks.create_task(watch.run())
+            for poller in self._pollers:
+                tasks.create_task(poller.run())
 
     def set_pace(self, factor: float) -> None:
         """Multiply the poll interval of every poller by `factor`."""
-        for watch in self._watches:
-            watch.pace = factor
+        for poller in self._pollers:
+            poller.pace = factor
 
-    def _told(self, place: int, view: ConnectorsView) -> None:
+    def _update_snapshot(self, index: int, snapshot: ConnectorsView) -> None:
         """Store one worker's snapshot and publish the merged result."""
-        self._views[place] = view
-        self._take(view if len(self._views) == 1 else joined(self._views, self._pairs))
+        self._snapshots[index] = snapshot
+        self._publish(snapshot if len(self._snapshots) == 1 else joined(self._snapshots, self._grouping))
 
 
 class Pairs:
@@ -149,24 +149,24 @@ class Pairs:
     """
 
     def __init__(self) -> None:
-        self._found: set[tuple[int, int]] = set()
+        self._same_cluster: set[tuple[int, int]] = set()
 
     def one_of_each(self, views: Sequence[ConnectorsView]) -> list[ConnectorsView]:
         """Update the pairing and return one snapshot per Connect cluster, preferring workers that respond."""
         for pair in combinations(range(len(views)), 2):
-            one, other = (views[place] for place in pair)
-            if not one.connectors or not other.connectors:
+            first, second = (views[index] for index in pair)
+            if not first.connectors or not second.connectors:
                 continue
-            both_answer = one.reason is None and other.reason is None
-            if tell_the_same(one.connectors, other.connectors):
-                self._found.add(pair)
-            elif both_answer and not share_any(one.connectors, other.connectors):
-                self._found.discard(pair)
+            both_respond = first.reason is None and second.reason is None
+            if tell_the_same(first.connectors, second.connectors):
+                self._same_cluster.add(pair)
+            elif both_respond and not share_any(first.connectors, second.connectors):
+                self._same_cluster.discard(pair)
         chosen: list[int] = []
-        for place in sorted(range(len(views)), key=lambda place: views[place].reason is not None):
-            if not any((min(place, known), max(place, known)) in self._found for known in chosen):
-                chosen.append(place)
-        return [views[place] for place in sorted(chosen)]
+        for index in sorted(range(len(views)), key=lambda index: views[index].reason is not None):
+            if not any((min(index, known), max(index, known)) in self._same_cluster for known in chosen):
+                chosen.append(index)
+        return [views[index] for index in sorted(chosen)]
 
 
 def joined(views: Sequence[ConnectorsView], pairs: Pairs | None = None) -> ConnectorsView:
@@ -174,12 +174,12 @@ def joined(views: Sequence[ConnectorsView], pairs: Pairs | None = None) -> Conne
 
     `pairs` carries over the worker grouping from earlier snapshots.
     """
-    told = (pairs or Pairs()).one_of_each(views)
-    known = [view.connectors for view in told if view.connectors is not None]
-    silent = [view for view in views if view.reason is not None]
+    per_cluster = (pairs or Pairs()).one_of_each(views)
+    known = [snapshot.connectors for snapshot in per_cluster if snapshot.connectors is not None]
+    failed = [snapshot for snapshot in views if snapshot.reason is not None]
     return ConnectorsView(
         told_apart(tuple(chain.from_iterable(known))) if known else None,
-        "; ".join(str(view.reason) for view in silent) or None,
-        min((view.since for view in silent), default=0.0),
-        is_whole=bool(silent) and all(view.reason is None for view in told),
+        "; ".join(str(snapshot.reason) for snapshot in failed) or None,
+        min((snapshot.since for snapshot in failed), default=0.0),
+        is_whole=bool(failed) and all(snapshot.reason is None for snapshot in per_cluster),
     )

@@ -31,25 +31,25 @@ from ktui.adapters.routes.web_server import WebServer, reason_of
 
 NOT_FOUND: Final = 404
 _CLASS: Final = "connector.class"
-_ALL: Final = "/connectors?expand=status&expand=info"
+_LIST_PATH: Final = "/connectors?expand=status&expand=info"
 BAD_REQUEST: Final = 400
-_NO_SUCH_METHOD: Final = 405
+_METHOD_NOT_ALLOWED: Final = 405
 NOT_IN_PATH: Final = "NOT_IN_PATH"
 """The error name for a connector whose name the worker does not accept in a URL."""
-_NOT_IN_PATHS: Final = frozenset("/%\\")
-_OF_WEB_SERVER: Final = re.compile(r"HTTP 400(\.$|: Ambiguous URI|: Suspicious Path)")
+_REJECTED_CHARACTERS: Final = frozenset("/%\\")
+_URL_REJECTION: Final = re.compile(r"HTTP 400(\.$|: Ambiguous URI|: Suspicious Path)")
 """Matches the web server's rejection of a URL. Any other HTTP 400 message comes from the worker and is about
 the request.
 """
-_SINCE: Final = {
+_MIN_VERSIONS: Final = {
     ("PUT", "/stop"): "3.5",
     ("GET", "/offsets"): "3.5",
     ("PATCH", "/offsets"): "3.6",
     ("DELETE", "/offsets"): "3.6",
 }
 """The first Kafka Connect release that supports each endpoint."""
-_REBALANCE_S: Final = 2.0
-_PAUSE_S: Final = 0.1
+_REBALANCE_TIMEOUT_S: Final = 2.0
+_RETRY_INTERVAL_S: Final = 0.1
 T = TypeVar("T")
 
 
@@ -80,241 +80,247 @@ class Worker:
         self._rest = Rest(address, timeout_s, via, tls)
         self._declared: dict[str, frozenset[str]] = {}
         """The names of the password settings, by connector class."""
-        self._listing = Listing(self._passwords, self.url)
+        self._listing = Listing(self._password_settings, self.url)
 
     async def connectors(self) -> tuple[Connector, ...]:
         """Fetch all connectors with their tasks."""
-        return await self._in_thread(self._all)
+        return await self._run_in_thread(self._fetch_all)
 
     async def connector(self, name: str) -> Connector:
         """Fetch one connector with its tasks. Raises RequestError if it does not exist."""
-        return await self._in_thread(partial(self._one, name))
+        return await self._run_in_thread(partial(self._fetch_connector, name))
 
     async def cluster_id(self) -> str | None:
         """Return the ID of the Kafka cluster that the worker uses, or None if it does not report one."""
-        told = await self._in_thread(partial(self._rest.ask, "GET", "/"))
-        return told.get("kafka_cluster_id") if isinstance(told, dict) else None
+        response = await self._run_in_thread(partial(self._rest.ask, "GET", "/"))
+        return response.get("kafka_cluster_id") if isinstance(response, dict) else None
 
     async def kinds(self) -> tuple[str, ...]:
         """Return the class names of the installed connector plugins."""
-        return await self._in_thread(self._kinds)
+        return await self._run_in_thread(self._fetch_plugin_classes)
 
     async def configuration(self, name: str) -> Configuration:
         """Fetch a connector's config. Raises RequestError if the connector does not exist."""
-        return await self._in_thread(partial(self._configuration, name))
+        return await self._run_in_thread(partial(self._fetch_configuration, name))
 
     async def declared(self, values: Values) -> Configuration:
         """Return an empty config that lists the password settings of the connector class named in `values`."""
-        return await self._in_thread(lambda: Configuration({}, self._passwords(_class_of(values))))
+        return await self._run_in_thread(
+            lambda: Configuration({}, self._password_settings(_connector_class(values)))
+        )
 
     async def check(self, name: str, values: Values) -> tuple[Setting, ...]:
         """Validate a connector config and return the result for each setting.
 
         If the class is not installed, the only result is an error for `connector.class`.
         """
-        return await self._in_thread(partial(self._check, name, values))
+        return await self._run_in_thread(partial(self._validate_config, name, values))
 
     async def active_topics(self, name: str) -> tuple[str, ...]:
         """Return the topics that the connector has used since it was created or its active topics were reset."""
-        told = await self._in_thread(partial(self._at, "GET", name, "/topics"))
-        return self._read(lambda: tuple(sorted(map(str, told[name]["topics"]))))
+        response = await self._run_in_thread(partial(self._connector_request, "GET", name, "/topics"))
+        return self._parse_response(lambda: tuple(sorted(map(str, response[name]["topics"]))))
 
     async def offsets(self, name: str) -> tuple[SourceOffset, ...]:
         """Fetch a connector's offsets. Raises RequestError on workers older than 3.5."""
-        told = await self._in_thread(partial(self._at, "GET", name, "/offsets"))
-        return self._read(lambda: offsets_in(told))
+        response = await self._run_in_thread(partial(self._connector_request, "GET", name, "/offsets"))
+        return self._parse_response(lambda: offsets_in(response))
 
     async def send(self, method: str, name: str, action: str = "", sent: Secret | None = None) -> Any:
         """Send a request that changes a connector, such as `PUT …/pause`, and return the JSON response or None.
 
         `sent` is the JSON request body.
         """
-        return await self._in_thread(partial(self._at, method, name, action, sent))
+        return await self._run_in_thread(partial(self._connector_request, method, name, action, sent))
 
     async def create(self, name: str, values: Values, initial_state: str | None = None) -> None:
         """Create a connector. Raises RequestError if the name is already in use."""
-        beside = {} if initial_state is None else {"initial_state": initial_state}
-        sent = Secret(json.dumps({"name": name, **beside, "config": _revealed(values)}))
-        await self._in_thread(partial(self._insist, "POST", "/connectors", sent))
+        extras = {} if initial_state is None else {"initial_state": initial_state}
+        body = Secret(json.dumps({"name": name, **extras, "config": _reveal_values(values)}))
+        await self._run_in_thread(partial(self._request_with_retry, "POST", "/connectors", body))
 
-    async def _in_thread(self, work: Callable[[], T]) -> T:
+    async def _run_in_thread(self, work: Callable[[], T]) -> T:
         """Run a blocking request in its own thread. Raises `ConnectionBroke` if it exceeds the timeout."""
-        asked = start(work, f"ask {self.url}")
-        await asyncio.wait([asked], timeout=self._timeout_s)
-        if not asked.done():
+        future = start(work, f"ask {self.url}")
+        await asyncio.wait([future], timeout=self._timeout_s)
+        if not future.done():
             raise ConnectionBroke(f"{self.url} did not respond within {self._timeout_s:g} s")
-        outcome = asked.result()
+        outcome = future.result()
         if isinstance(outcome, Exception):
             raise outcome
         return outcome
 
-    def _insist(self, method: str, path: str, sent: Secret | None = None) -> Any:
+    def _request_with_retry(self, method: str, path: str, body: Secret | None = None) -> Any:
         """Send a request, retrying briefly during a rebalance, which is usually short and means that nothing
         was changed.
         """
-        until = time.monotonic() + min(_REBALANCE_S, self._timeout_s / 2)
+        deadline = time.monotonic() + min(_REBALANCE_TIMEOUT_S, self._timeout_s / 2)
         while True:
             try:
-                return self._rest.ask(method, path, sent)
-            except RequestError as refused:
-                if refused.name != REBALANCING or time.monotonic() > until:
-                    raise refused if sent is None else self._without_sent(refused, sent) from None
-            time.sleep(_PAUSE_S)
+                return self._rest.ask(method, path, body)
+            except RequestError as error:
+                if error.name != REBALANCING or time.monotonic() > deadline:
+                    raise error if body is None else self._mask_error(error, body) from None
+            time.sleep(_RETRY_INTERVAL_S)
 
-    def _without_sent(self, refused: RequestError, sent: Secret) -> RequestError:
+    def _mask_error(self, error: RequestError, body: Secret) -> RequestError:
         """Return a copy of the error with the request's secrets masked, because workers quote the values they reject."""
-        told = json.loads(sent.reveal())
-        config = told.get("config", told)
-        shown = hidden(config, self._passwords(str(config.get(_CLASS))))
-        return type(refused)(refused.code, refused.name, without_secrets(str(refused), shown))
+        document = json.loads(body.reveal())
+        config = document.get("config", document)
+        masked_config = hidden(config, self._password_settings(str(config.get(_CLASS))))
+        return type(error)(error.code, error.name, without_secrets(str(error), masked_config))
 
-    def _at(self, method: str, name: str, action: str = "", sent: Secret | None = None) -> Any:
+    def _connector_request(self, method: str, name: str, action: str = "", body: Secret | None = None) -> Any:
         """Send a request to one connector's endpoint, explaining errors from old workers and rejected names.
 
         From 4.0 on, the worker's web server rejects URLs that contain certain characters.
         """
         try:
-            return self._insist(method, f"/connectors/{quote(name, safe='')}{action}", sent)
-        except RequestError as refused:
-            needed = _SINCE.get((method, action))
-            if needed is not None and _is_no_such_path(refused):
-                text = f"{self.url} does not support this operation, which requires Kafka Connect {needed} or later."
-                raise RequestError(refused.code, "TOO_OLD", text) from None
-            if not _NOT_IN_PATHS.intersection(name) or not _OF_WEB_SERVER.search(str(refused)):
+            return self._request_with_retry(method, f"/connectors/{quote(name, safe='')}{action}", body)
+        except RequestError as error:
+            min_version = _MIN_VERSIONS.get((method, action))
+            if min_version is not None and _is_unsupported_endpoint(error):
+                text = f"{self.url} does not support this operation, which requires Kafka Connect {min_version} or later."
+                raise RequestError(error.code, "TOO_OLD", text) from None
+            if not _REJECTED_CHARACTERS.intersection(name) or not _URL_REJECTION.search(str(error)):
                 raise
             text = f"{self.url} rejects /, % and \\ in URLs, so {name} can be listed but not inspected or changed."
             raise RequestError(BAD_REQUEST, NOT_IN_PATH, text) from None
 
-    def _all(self) -> tuple[Connector, ...]:
+    def _fetch_all(self) -> tuple[Connector, ...]:
         """Fetch all connectors in one request, or one by one if a missing plugin breaks the listing."""
         try:
-            told = self._rest.ask("GET", _ALL)
-        except RequestError as refused:
-            if NO_SUCH_CLASS not in str(refused):
+            response = self._rest.ask("GET", _LIST_PATH)
+        except RequestError as error:
+            if NO_SUCH_CLASS not in str(error):
                 raise
-            return self._each()
-        if isinstance(told, list):
+            return self._fetch_individually()
+        if isinstance(response, list):
             raise ProtocolError(
                 f"{self.url} returns only connector names. Kafka Connect 2.3 or later is required."
             )
-        return self._read(lambda: self._listing.read(told.values()))
+        return self._parse_response(lambda: self._listing.read(response.values()))
 
-    def _each(self) -> tuple[Connector, ...]:
+    def _fetch_individually(self) -> tuple[Connector, ...]:
         """Fetch the connectors one by one, because workers before 4.0 list none if any connector's plugin is missing."""
         found = []
-        for name in self._read(lambda: list(map(str, self._rest.ask("GET", "/connectors")))):
+        for name in self._parse_response(lambda: list(map(str, self._rest.ask("GET", "/connectors")))):
             try:
-                found.append(self._one(name))
-            except RequestError as refused:
-                if refused.code != NOT_FOUND:  # A 404 means that the connector was just deleted.
+                found.append(self._fetch_connector(name))
+            except RequestError as error:
+                if error.code != NOT_FOUND:  # A 404 means that the connector was just deleted.
                     raise
         return tuple(found)
 
-    def _one(self, name: str) -> Connector:
+    def _fetch_connector(self, name: str) -> Connector:
         """Fetch one connector, falling back to the full listing if its name is not accepted in a URL."""
         try:
-            info, status = self._about(name), self._about(name, "/status")
-        except RequestError as refused:
-            if NO_SUCH_CLASS in str(refused):
-                return without_class(name, str(refused), self.url)
-            if refused.name != NOT_IN_PATH:
+            info, status = self._get_resource(name), self._get_resource(name, "/status")
+        except RequestError as error:
+            if NO_SUCH_CLASS in str(error):
+                return without_class(name, str(error), self.url)
+            if error.name != NOT_IN_PATH:
                 raise
-            listed = self._read(lambda: self._rest.ask("GET", _ALL).get(name))
+            listed = self._parse_response(lambda: self._rest.ask("GET", _LIST_PATH).get(name))
             if listed is None:
                 raise
             info, status = listed["info"], listed["status"]
-        return self._read(lambda: self._made(info, status))
+        return self._parse_response(lambda: self._build_connector(info, status))
 
-    def _about(self, name: str, part: str = "") -> Any:
+    def _get_resource(self, name: str, part: str = "") -> Any:
         """GET a connector or one of its subresources. Raises RequestError with a clear message if it does not exist."""
         try:
-            return self._at("GET", name, part)
-        except RequestError as refused:
-            if refused.code != NOT_FOUND:
+            return self._connector_request("GET", name, part)
+        except RequestError as error:
+            if error.code != NOT_FOUND:
                 raise
             raise RequestError(
-                NOT_FOUND, refused.name, f"There is no connector {name} at {self.url}."
+                NOT_FOUND, error.name, f"There is no connector {name} at {self.url}."
             ) from None
 
-    def _made(self, info: Any, status: Any) -> Connector:
+    def _build_connector(self, info: Any, status: Any) -> Connector:
         """Build a connector from its info and status responses, masking its declared passwords."""
-        declared = self._passwords(str(info["config"].get(_CLASS)))
+        declared = self._password_settings(str(info["config"].get(_CLASS)))
         return connector_in(info, status, declared, self.url)
 
-    def _configuration(self, name: str) -> Configuration:
-        told = self._about(name, "/config")
-        values = self._read(
-            lambda: {key: Secret(str(value)) for key, value in told.items() if value is not None}
+    def _fetch_configuration(self, name: str) -> Configuration:
+        response = self._get_resource(name, "/config")
+        values = self._parse_response(
+            lambda: {key: Secret(str(value)) for key, value in response.items() if value is not None}
         )
-        return Configuration(values, self._passwords(_class_of(values)))
+        return Configuration(values, self._password_settings(_connector_class(values)))
 
-    def _check(self, name: str, values: Values) -> tuple[Setting, ...]:
+    def _validate_config(self, name: str, values: Values) -> tuple[Setting, ...]:
         """Send a config to the plugin's validation endpoint, masking secrets in the results and errors."""
-        kind = _class_of(values)
-        shown = Configuration({}, self._passwords(kind)).shown(values)
-        path = f"/connector-plugins/{quote(kind, safe='')}/config/validate"
+        class_name = _connector_class(values)
+        masked_config = Configuration({}, self._password_settings(class_name)).shown(values)
+        path = f"/connector-plugins/{quote(class_name, safe='')}/config/validate"
         try:
-            told = self._rest.ask("PUT", path, Secret(json.dumps({**_revealed(values), "name": name})))
-        except RequestError as refused:
-            if NO_SUCH_CLASS in str(refused):
+            response = self._rest.ask(
+                "PUT", path, Secret(json.dumps({**_reveal_values(values), "name": name}))
+            )
+        except RequestError as error:
+            if NO_SUCH_CLASS in str(error):
                 return (
                     Setting(
                         _CLASS,
-                        complaint=f"this class is not installed on the worker. Installed classes: {self._classes()}.",
+                        complaint=f"this class is not installed on the worker. Installed classes: {self._format_plugin_classes()}.",
                     ),
                 )
-            raise RequestError(refused.code, refused.name, without_secrets(str(refused), shown)) from None
-        return self._read(lambda: settings_in(told, shown))
+            raise RequestError(error.code, error.name, without_secrets(str(error), masked_config)) from None
+        return self._parse_response(lambda: settings_in(response, masked_config))
 
-    def _classes(self) -> str:
+    def _format_plugin_classes(self) -> str:
         """Return the installed connector classes, without their packages, as a comma-separated list."""
-        return ", ".join(kind.rpartition(".")[2] for kind in self._kinds())
+        return ", ".join(class_name.rpartition(".")[2] for class_name in self._fetch_plugin_classes())
 
-    def _kinds(self) -> tuple[str, ...]:
-        told = self._rest.ask("GET", "/connector-plugins")
-        return self._read(lambda: tuple(sorted({str(each["class"]) for each in told})))
+    def _fetch_plugin_classes(self) -> tuple[str, ...]:
+        response = self._rest.ask("GET", "/connector-plugins")
+        return self._parse_response(lambda: tuple(sorted({str(plugin["class"]) for plugin in response})))
 
-    def _read(self, make: Callable[[], T]) -> T:
+    def _parse_response(self, parse: Callable[[], T]) -> T:
         """Call a response parser, and raise ProtocolError if the response has an unexpected shape."""
         try:
-            return make()
+            return parse()
         except (LookupError, TypeError, ValueError, AttributeError):
             raise ProtocolError(f"{self.url} does not look like a Connect worker.") from None
 
-    def _passwords(self, kind: str) -> frozenset[str] | None:
+    def _password_settings(self, class_name: str) -> frozenset[str] | None:
         """Return the settings that a connector class declares as passwords (cached), or None if the lookup fails."""
-        if kind not in self._declared:
+        if class_name not in self._declared:
             try:
-                told = self._rest.ask("GET", f"/connector-plugins/{quote(kind, safe='')}/config")
-                names = frozenset(str(each["name"]) for each in told if each["type"] == "PASSWORD")
-            except RequestError as refused:
-                if refused.code != NOT_FOUND:
+                response = self._rest.ask("GET", f"/connector-plugins/{quote(class_name, safe='')}/config")
+                names = frozenset(
+                    str(setting["name"]) for setting in response if setting["type"] == "PASSWORD"
+                )
+            except RequestError as error:
+                if error.code != NOT_FOUND:
                     return None
                 names = frozenset()  # The worker is older than 3.2, or no longer has the class.
             except (NoResponseError, ProtocolError, LookupError, TypeError):
                 return None
-            self._declared[kind] = names
-        return self._declared[kind]
+            self._declared[class_name] = names
+        return self._declared[class_name]
 
 
-def _is_no_such_path(refused: RequestError) -> bool:
+def _is_unsupported_endpoint(error: RequestError) -> bool:
     """Return whether the error means that the endpoint does not exist. A missing connector has a different message."""
-    return refused.code == _NO_SUCH_METHOD or (
-        refused.code == NOT_FOUND and "HTTP 404 Not Found" in str(refused)
+    return error.code == _METHOD_NOT_ALLOWED or (
+        error.code == NOT_FOUND and "HTTP 404 Not Found" in str(error)
     )
 
 
 def configured(values: Values) -> Secret:
     """Serialize config values as the JSON body of `PUT …/config`."""
-    return Secret(json.dumps(_revealed(values)))
+    return Secret(json.dumps(_reveal_values(values)))
 
 
-def _revealed(values: Values) -> dict[str, str]:
+def _reveal_values(values: Values) -> dict[str, str]:
     """Return the config values as plain strings, with secrets exposed."""
     return {name: value.reveal() for name, value in values.items()}
 
 
-def _class_of(values: Values) -> str:
+def _connector_class(values: Values) -> str:
     """Return the `connector.class` setting, or "" if it is missing."""
     return values[_CLASS].reveal() if _CLASS in values else ""
 

@@ -8,7 +8,7 @@ from ktui.adapters.cluster.topic_names import INTERNAL_TOPICS
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.view import Point, RatesView
 
-_NOTHING: Final = 0.05
+_ROUNDING_TOLERANCE: Final = 0.05
 """The rate below which the difference between two sums is treated as rounding error."""
 
 
@@ -24,23 +24,23 @@ def written(rates: RatesView) -> Written:
     """Split the cluster's current message rate into application traffic and internal traffic."""
     total = rates.per_s(CLUSTER)
     internal = sum(rates.per_s(name) or 0.0 for name in INTERNAL_TOPICS)
-    return Written(None if total is None else _less(total, internal), internal)
+    return Written(None if total is None else _subtract_internal(total, internal), internal)
 
 
 def application_history(rates: RatesView, span_s: float) -> tuple[Point, ...]:
     """Return the cluster's message rate history over `span_s` seconds, excluding internal topics."""
     internal: dict[float, float] = {}
     for name in INTERNAL_TOPICS:
-        for at, value in rates.history(name, span_s):
+        for timestamp, value in rates.history(name, span_s):
             if value:
-                internal[at] = internal.get(at, 0.0) + value
+                internal[timestamp] = internal.get(timestamp, 0.0) + value
     return tuple(
-        Point(at, None if value is None else _less(value, internal.get(at, 0.0)))
-        for at, value in rates.history(CLUSTER, span_s)
+        Point(timestamp, None if value is None else _subtract_internal(value, internal.get(timestamp, 0.0)))
+        for timestamp, value in rates.history(CLUSTER, span_s)
     )
 
 
-def _less(total: float, internal: float) -> float:
+def _subtract_internal(total: float, internal: float) -> float:
     """Subtract the internal rate from the total, treating a tiny remainder as zero."""
-    left = total - internal
-    return left if not internal or left >= _NOTHING else 0.0
+    remainder = total - internal
+    return remainder if not internal or remainder >= _ROUNDING_TOLERANCE else 0.0

@@ -43,7 +43,7 @@ async def ui(stub: StubWorker, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) 
     operator = Operator(FakeAdmin(), target, paths=paths, patience=Patience(0.5, 0.01))
     cluster = SimpleNamespace(target=target, operator=operator)
     monkeypatch.setattr(watch, "PERIOD_S", 0.05)
-    monkeypatch.setattr(watch, "_REST", 1)
+    monkeypatch.setattr(watch, "_IDLE_FACTOR", 1)
     async with console(small(), size=(100, 30), cluster=cluster) as shown:
         watching = asyncio.create_task(
             watch.ConnectorWatches(workers_of(target), lambda view: shown.feed.give(connectors=view)).run()
