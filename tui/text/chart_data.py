@@ -1,4 +1,4 @@
-"""What a chart of throughput shows: one thing, or several, over a span of time."""
+"""Builds the data for throughput charts of topics, partitions, brokers or the whole cluster."""
 
 from __future__ import annotations
 
@@ -22,17 +22,21 @@ from ktui.widgets.charts.chart_axes import short_number
 from ktui.widgets.charts.chart_data import ChartData, ChartSeries
 
 ChartSubject = str | int | None
-"""Topics (`orders`) and partitions (`orders:3`) by blank, a broker, or the cluster."""
+"""The subject of a chart: space-separated topics (`orders`) and partitions (`orders:3`), a broker ID, or None
+for the cluster.
+"""
 
 
 class Measure(StrEnum):
+    """The quantity that a throughput chart plots: messages or bytes."""
+
     MESSAGES = "messages"
     BYTES = "bytes"
 
 
 @frozen
 class ChartSpan:
-    """The time on the axis; a line is broken where samples are further apart than `joined_s`."""
+    """The time range of a chart, with its label. A line is broken where samples are more than `joined_s` apart."""
 
     seconds: int
     words: str
@@ -46,9 +50,9 @@ SPANS: Final = (
 )
 MEAN_S: Final = 10.0
 PARTS: Final = 5
-"""How many partitions or brokers are drawn beside their sum, at most."""
+"""The maximum number of partitions or brokers drawn next to their total."""
 NAMED: Final = 8
-"""How many named things are drawn, at most."""
+"""The maximum number of explicitly named topics and partitions that are drawn."""
 TITLE_NAMES: Final = 3
 UNIT: Final = {Measure.MESSAGES: "msg/s", Measure.BYTES: "bytes/s est."}
 ESTIMATE: Final = "estimated from the current average record size"
@@ -56,6 +60,8 @@ ESTIMATE: Final = "estimated from the current average record size"
 
 @frozen
 class ChartQuestion:
+    """The parameters of a throughput chart: subject, measure, time span and time zone."""
+
     subject: ChartSubject
     measure: Measure = Measure.MESSAGES
     span: ChartSpan = SPANS[0]
@@ -63,27 +69,29 @@ class ChartQuestion:
 
 
 def subject_of(topics: Iterable[str], partitions: Mapping[str, Iterable[int]]) -> ChartSubject:
-    """The partitions, or the topics where there are none."""
+    """Build a chart subject from the given partitions or, if there are none, from the topics."""
     words = [f"{name}:{index}" for name, indexes in partitions.items() for index in indexes]
     return " ".join(words or topics) or None
 
 
 def named(subject: ChartSubject) -> tuple[str | tuple[str, int], ...]:
-    """Topics and partitions, each once."""
+    """Return the distinct topic names and `(topic, partition)` pairs in a chart subject."""
     return tuple(map(_read, dict.fromkeys(subject.split()))) if isinstance(subject, str) else ()
 
 
 def _read(word: str) -> str | tuple[str, int]:
+    """Parse `orders:3` into a `(topic, partition)` pair, and return a plain topic name unchanged."""
     name, _, index = word.rpartition(":")
     return (name, int(index)) if name and index.isascii() and index.isdigit() else word
 
 
 def names_of(subject: ChartSubject) -> tuple[str, ...]:
-    """The topics that are named, those of partitions too."""
+    """Return the distinct topics in a chart subject, including the topics of its partitions."""
     return tuple(dict.fromkeys(key if isinstance(key, str) else key[0] for key in named(subject)))
 
 
 def title_of(subject: ChartSubject) -> str:
+    """Return a short title for a chart subject, such as `broker 2` or `5 partitions of orders`."""
     if subject is None:
         return "cluster"
     if isinstance(subject, int):
@@ -103,7 +111,10 @@ def chart_data(
     now: float,
     timeline: TimelineView = EMPTY_TIMELINE,
 ) -> ChartData:
-    """From `span` ago until now. One topic together with its partitions, the cluster with its brokers."""
+    """Build the throughput chart for a query, over the span that ends at `now`.
+
+    A single topic is drawn with its busiest partitions, and the cluster with its busiest brokers.
+    """
     wholes = _wholes(question.subject)
     shown = wholes if len(wholes) <= NAMED else _busiest(wholes, rates, question.span, NAMED)
     keys = [*shown, *_parts(question, rates, snapshot)]
@@ -137,13 +148,17 @@ def chart_data(
 
 
 def _wholes(subject: ChartSubject) -> tuple[Key, ...]:
+    """Return the rate keys for the subject itself, without a breakdown by partition or broker."""
     if subject is None:
         return (CLUSTER,)
     return (subject,) if isinstance(subject, int) else named(subject)
 
 
 def _parts(question: ChartQuestion, rates: RatesView, snapshot: ClusterSnapshot) -> Sequence[Key]:
-    """The busiest parts; partitions have no history beyond five minutes."""
+    """Return the keys of the busiest brokers of the cluster, or the busiest partitions of a single topic.
+
+    Partitions have only five minutes of history, so longer spans have no partition series.
+    """
     subject, span = question.subject, question.span
     if subject is None:
         return _busiest((broker.id for broker in snapshot.brokers), rates, span)
@@ -155,7 +170,10 @@ def _parts(question: ChartQuestion, rates: RatesView, snapshot: ClusterSnapshot)
 
 
 def _busiest(keys: Iterable[Key], rates: RatesView, span: ChartSpan, most: int = PARTS) -> list[Key]:
-    """By what they did in the whole span, so that lines do not come and go; in their own order."""
+    """Return the keys with the highest average rate, in their original order.
+
+    The average covers the whole span, so that lines do not keep appearing and disappearing.
+    """
     known: list[tuple[float, int, Key]] = []
     for place, key in enumerate(keys):
         values = [point.value for point in rates.history(key, span.seconds) if point.value is not None]
@@ -166,6 +184,7 @@ def _busiest(keys: Iterable[Key], rates: RatesView, span: ChartSpan, most: int =
 
 
 def _name(key: Key) -> str:
+    """Return the legend label for a series, with a partition abbreviated as `p3`."""
     if isinstance(key, tuple):
         return f"p{key[1]}"
     if isinstance(key, int):
@@ -174,17 +193,19 @@ def _name(key: Key) -> str:
 
 
 def _full_name(key: Key) -> str:
+    """Return the legend label for a series, with a partition written as `orders-3`."""
     return f"{safe(key[0])}-{key[1]}" if isinstance(key, tuple) else _name(key)
 
 
 def _record_bytes(rates: RatesView, key: Key) -> float | None:
-    """Mean bytes of a record, as far as they are known; a partition's are its topic's."""
+    """Return the average record size for a series, or None if unknown. A partition uses its topic's average."""
     if isinstance(key, tuple):
         return rates.record_bytes(key[0])
     return rates.record_bytes(key) if isinstance(key, str) else rates.total_record_sizes.get(key)
 
 
 def _series(name: str, key: Key, span: ChartSpan, rates: RatesView, *, factor: float | None) -> ChartSeries:
+    """Build a smoothed chart series from a key's rate history, multiplied by `factor`."""
     points = rates.history(key, span.seconds)
     values = tuple(None if mean is None or factor is None else mean * factor for mean in _means(points))
     joined_s = max(span.joined_s, 3 * rates.active_period_s) if span.seconds else inf
@@ -192,7 +213,7 @@ def _series(name: str, key: Key, span: ChartSpan, rates: RatesView, *, factor: f
 
 
 def _means(points: Iterable[Point]) -> Iterator[float | None]:
-    """Of the last seconds: single ones go up and down so much that no line is seen. A gap stays one."""
+    """Yield the moving average of the points, because raw samples are too noisy to form a line. Gaps are preserved."""
     window: deque[tuple[float, float]] = deque()
     for point in points:
         if point.value is None:
@@ -206,6 +227,7 @@ def _means(points: Iterable[Point]) -> Iterator[float | None]:
 
 
 def _empty_text(question: ChartQuestion, rates: RatesView, snapshot: ClusterSnapshot) -> str:
+    """Return the message that explains why a chart has no data."""
     for name in names_of(question.subject):
         if snapshot.is_loaded and snapshot.topics.get(name) is None:
             return f"Topic {safe(name)} does not exist in this cluster."
@@ -217,7 +239,7 @@ def _empty_text(question: ChartQuestion, rates: RatesView, snapshot: ClusterSnap
 
 
 def file_stem(subject: ChartSubject, now: float) -> str:
-    """A file name without its ending: only letters that every file system takes."""
+    """Return a portable file name, without an extension, made from a chart subject and the current time."""
     what = "cluster" if subject is None else f"broker-{subject}" if isinstance(subject, int) else subject
     plain = "".join(
         letter if (letter.isascii() and letter.isalnum()) or letter in "._-" else "_" for letter in what

@@ -1,4 +1,4 @@
-"""What may explain a rise or a fall in a chart of the cluster."""
+"""Chart markers for the cluster events that may explain a rise or fall in throughput."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from ktui.widgets.charts.marks import Happening
 from ktui.widgets.text.cells import Tone
 
 LOOKED_AT: Final = 100
-"""Of the newest stories."""
+"""The number of most recent event groups that are considered."""
 _MOVES_TRAFFIC: Final = AWAY | BACK | {Kind.CONTROLLER_MOVED}
 
 
 def happenings(timeline: TimelineView, since: float = 0.0) -> tuple[Happening, ...]:
-    """Brokers that left or came, another controller, and trouble; oldest first."""
+    """Return chart markers for broker departures and returns, controller changes and problems, oldest first."""
     return tuple(
         Happening(story.started_at, _words(story), _tone(story))
         for story in timeline.stories[-LOOKED_AT:]
@@ -25,7 +25,9 @@ def happenings(timeline: TimelineView, since: float = 0.0) -> tuple[Happening, .
 
 
 def _is_mark(story: Story) -> bool:
-    """Not what only followed from something unknown, unless it is bad."""
+    """Return whether an event group gets a chart marker. A group with no known cause needs to be critical or
+    affect traffic.
+    """
     if not _MOVES_TRAFFIC.isdisjoint(story.counts):
         return True
     tone = story_tone(story)
@@ -33,11 +35,11 @@ def _is_mark(story: Story) -> bool:
 
 
 def _tone(story: Story) -> Tone:
-    """What is over is not a brighter than the curve."""
+    """Return the marker's tone, muting normal and resolved events so that they do not outshine the curve."""
     tone = story_tone(story)
     return Tone.MUTED if tone is Tone.NORMAL else tone
 
 
 def _words(story: Story) -> str:
-    """`controller 101 → 102` without the epochs."""
+    """Return the event group's title, leaving out the epochs of a controller change."""
     return title(story).partition("  ")[0] if Kind.CONTROLLER_MOVED in story.counts else title(story)

@@ -1,4 +1,4 @@
-"""Connectors and what happened to them, in words."""
+"""Formats connector and task events for the timeline."""
 
 from __future__ import annotations
 
@@ -13,26 +13,26 @@ from ktui.tui.text.sanitise import safe
 
 NO_CAUSE: Final = "the worker reported no cause"
 _NAMED: Final = 5
-"""More tasks than these are counted."""
+"""The number of tasks above which a count is shown instead of their IDs."""
 _LOOKED_AT: Final = 1_000
 
 
 def tasks_text(numbers: Sequence[int]) -> str:
-    """`task 2`, `tasks 1, 3`, `40 tasks`."""
+    """Format task IDs as `task 2`, `tasks 1, 3` or `40 tasks`."""
     if len(numbers) > _NAMED:
         return counted(len(numbers), "task")
     return f"task{'s' if len(numbers) > 1 else ''} {ids(numbers)}"
 
 
 def about(entry: Entry, tasks: Sequence[int] = ()) -> str:
-    """`task 2 of orders-to-s3`, or the connector itself. `tasks`: others that are meant too."""
+    """Name the connector or tasks in a timeline entry, as in `task 2 of orders-to-s3`. `tasks` adds more task IDs."""
     name = safe(entry.connector or "")
     tasks = sorted({*entry.tasks, *tasks})
     return f"{tasks_text(tasks)} of {name}" if entry.tasks else f"connector {name}"
 
 
 def what_became(entry: Entry) -> str:
-    """Of what `about` names."""
+    """Describe the new state of the entry's connector or tasks, such as `running again` or `failed: <cause>`."""
     if entry.after == FAILED:
         return f"failed: {_cause(entry)}"
     if entry.after is None:
@@ -41,7 +41,9 @@ def what_became(entry: Entry) -> str:
 
 
 def story_title(story: Story, head: Entry) -> str:
-    """`task 2 of orders-to-s3 failed`, `12 connectors failed`."""
+    """Return the title for a group of connector failures, such as `task 2 of orders-to-s3 failed` or `12
+    connectors failed`.
+    """
     names = _names(story)
     if len(names) > 1:
         return f"{counted(len(names), 'connector')} failed"
@@ -49,18 +51,21 @@ def story_title(story: Story, head: Entry) -> str:
 
 
 def story_rest(story: Story, head: Entry) -> str:
-    """Why; of several connectors which."""
+    """Return the cause if one connector failed, or the connectors' names if several did."""
     names = _names(story)
     return _cause(head) if len(names) < 2 else ", ".join(map(safe, names))
 
 
 def _cause(entry: Entry) -> str:
+    """Return the entry's failure cause, or a placeholder if the worker reported none."""
     return safe(entry.detail or NO_CAUSE)
 
 
 def _names(story: Story) -> Sequence[str]:
+    """Return the distinct connector names in an event group."""
     return list(dict.fromkeys(part.connector for part in _parts(story) if part.connector is not None))
 
 
 def _parts(story: Story) -> Iterator[Entry]:
+    """Yield the individual entries among the first parts of an event group, up to a limit."""
     return (part for part in story.parts[:_LOOKED_AT] if isinstance(part, Entry))

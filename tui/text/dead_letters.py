@@ -1,4 +1,4 @@
-"""Causes of dead letters in words."""
+"""Formats dead-letter causes and topics for display."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ NOT_TOLD: Final = "no cause in the headers"
 
 
 def exception_name(cause: Cause) -> str:
-    """Without its package."""
+    """Return the cause's exception class name without its package."""
     return safe((cause.exception or "").rpartition(".")[2])
 
 
@@ -27,12 +27,15 @@ def cause_parts(cause: Cause) -> tuple[str, str]:
 
 
 def cause_text(cause: Cause) -> str:
-    """`DataException: no customer #`"""
+    """Format a failure cause as one line, such as `DataException: no customer #`."""
     return ": ".join(filter(None, cause_parts(cause))) or NOT_TOLD
 
 
 def topic_words(topic: str, writer: str | None) -> str | None:
-    """How a topic is known to hold dead letters; None for an ordinary one. `writer`: by its newest records."""
+    """Describe how a topic is known to hold dead letters, or return None for an ordinary topic.
+
+    `writer` is the framework detected in the topic's newest records.
+    """
     if writer is not None:
         return f"dead letters, written by {writer}"
     return "dead letters, judging by its name" if is_named_so(topic) else None

@@ -1,4 +1,4 @@
-"""Entries and stories of the timeline in words."""
+"""Formats timeline entries and event groups for display."""
 
 from __future__ import annotations
 
@@ -26,9 +26,9 @@ from ktui.tui.text.times import Times
 from ktui.widgets.text.cells import Tone
 
 OBSERVED: Final = "≈"
-"""Before a time that is known only from two looks."""
+"""The prefix for an approximate time, which is only known to lie between two polls."""
 NAMED: Final = 3
-"""More topics than these are counted."""
+"""The maximum number of topics that are listed by name."""
 
 LOOKED_AT: Final = 100
 _SOURCES: Final = {"poll": "broker metadata", "zookeeper": "ZooKeeper"}
@@ -58,7 +58,7 @@ _COUNTED: Final = {
     Kind.ACL_CHANGED: ("ACL changed", "ACLs changed"),
     Kind.FEATURE_CHANGED: ("feature changed", "features changed"),
 }
-"""How many of what, in this order, worst first."""
+"""The singular and plural label of each counted event kind, most severe first."""
 _LEADER_WORDS: Final = {
     Kind.UNCLEAN_ELECTION: "UNCLEAN leader",
     Kind.POSSIBLY_UNCLEAN_ELECTION: "possibly unclean leader",
@@ -71,11 +71,15 @@ _WARN: Final = {
 
 
 def entry_tone(kind: Kind) -> Tone:
+    """Return the tone that shows the severity of an event kind."""
     return Tone.BAD if kind in _BAD else Tone.WARN if kind in _WARN else Tone.NORMAL
 
 
 def story_tone(story: Story) -> Tone:
-    """Bad while it goes on and somebody may be waiting; calm once it is healed."""
+    """Return the tone of the group's worst event, or the normal tone once it has resolved.
+
+    A group with an unclean election stays critical.
+    """
     if Kind.UNCLEAN_ELECTION in story.counts:
         return Tone.BAD
     if not story.is_open and story.healed_at is not None:
@@ -85,7 +89,7 @@ def story_tone(story: Story) -> Tone:
 
 
 def subject(entry: Entry) -> str:
-    """`payments-3`, `broker 2`, `task 2 of orders-to-s3`, or nothing."""
+    """Name what an entry is about, such as `payments-3`, `broker 2` or `task 2 of orders-to-s3`, or return ""."""
     if entry.connector is not None:
         return connector_words.about(entry)
     if entry.topic is not None:
@@ -95,7 +99,7 @@ def subject(entry: Entry) -> str:
 
 
 def what_happened(entry: Entry) -> str:
-    """What happened to the subject."""
+    """Describe the event in a timeline entry, without naming its subject."""
     kind, detail = entry.kind, safe(entry.detail or "")
     if kind in _OF_BROKERS:
         return _with(_OF_BROKERS[kind], detail)
@@ -115,7 +119,7 @@ def what_happened(entry: Entry) -> str:
 
 
 def _move(entry: Entry) -> str:
-    """Polling may learn that a partition is being moved before it learns where to."""
+    """Describe the start or end of a reassignment. Polling may detect one before its target replicas are known."""
     is_start, is_same = entry.kind is Kind.REASSIGNMENT_STARTED, entry.before == entry.after
     if is_same:
         return (
@@ -127,6 +131,7 @@ def _move(entry: Entry) -> str:
 
 
 def _what_else_happened(entry: Entry, detail: str) -> str:
+    """Describe a controller, quorum, topic recreation, config, ACL, feature, data source or gap event."""
     match entry.kind:
         case Kind.CONTROLLER_MOVED:
             return _with(f"controller {_change(entry)}", detail)
@@ -151,7 +156,7 @@ def _what_else_happened(entry: Entry, detail: str) -> str:
 
 
 def _stale(detail: str) -> str:
-    """`zookeeper: ZooKeeper does not answer; its values are stale` without saying anything twice."""
+    """Turn a `source: reason` detail into a message that the source is stale, without repeating the source's name."""
     source, _, reason = detail.partition(": ")
     words = reason.partition("; ")[0]
     if words.lower().startswith((f"{source} ", "no broker ")):
@@ -160,10 +165,12 @@ def _stale(detail: str) -> str:
 
 
 def _with(words: str, detail: str) -> str:
+    """Append the detail to the text, if there is one."""
     return f"{words}  {detail}" if detail else words
 
 
 def _change(entry: Entry) -> str:
+    """Format an entry's old and new values as `before → after`."""
     before = _text(entry.before) if entry.before is not None else None
     if before is None and entry.kind not in OF_LEADERS:
         return f"→ {_text(entry.after)}"
@@ -171,15 +178,17 @@ def _change(entry: Entry) -> str:
 
 
 def _setting(entry: Entry) -> str:
+    """Describe a config change as `= old → new` with readable units, or as `override removed`."""
     if entry.after is None:
         return "override removed"
     texts = [_text(value) for value in (entry.before, entry.after) if value is not None]
     words = [in_words(entry.detail or "", text) or text for text in texts]
-    # Sizes are rounded, and two of them may read alike.
+    # Sizes are rounded, so two different values may look the same.
     return f"= {' → '.join(words if len(set(words)) == len(words) else texts)}"
 
 
 def _text(value: Value) -> str:
+    """Format an entry's old or new value, which may be a list of broker IDs or None."""
     if value is None:
         return "none"
     if isinstance(value, tuple):
@@ -188,15 +197,15 @@ def _text(value: Value) -> str:
 
 
 def time_words(entry: Entry, times: Times, now: float) -> str:
-    """When it happened, with a mark where that is not known exactly."""
+    """Format an entry's time, with a `≈` prefix if it is approximate."""
     return f"{OBSERVED if entry.is_observed else ' '}{times.exact(entry.at, now)}"
 
 
-# -- stories --------------------------------------------------------------------------------------------
+# -- event groups ---------------------------------------------------------------------------------------
 
 
 def title(story: Story) -> str:
-    """The cause, or what happened where no cause is known."""
+    """Return an event group's title: its cause or, if no cause is known, a summary of its events."""
     head = story.head
     if head is None:
         if story.size == 1 and not story.dropped:
@@ -214,7 +223,7 @@ def title(story: Story) -> str:
 
 
 def _moves(story: Story, head: Entry) -> str:
-    """`19 partitions moved off broker 2`."""
+    """Return the title for a group of reassignments, such as `19 partitions reassigned from broker 2`."""
     count = story.counts[Kind.REASSIGNMENT_STARTED]
     what = subject(head) if count == 1 else f"{count:,} partitions"
     entries = map(story.entry, range(min(story.size, LOOKED_AT)))
@@ -225,7 +234,7 @@ def _moves(story: Story, head: Entry) -> str:
 
 
 def _left(entry: Entry) -> frozenset[int]:
-    """The brokers that a partition is moved from."""
+    """Return the brokers that a reassignment removes from the partition."""
     before, after = entry.before, entry.after
     if not isinstance(before, tuple) or not isinstance(after, tuple):
         return frozenset()
@@ -233,11 +242,13 @@ def _left(entry: Entry) -> frozenset[int]:
 
 
 def _single(entry: Entry) -> str:
+    """Format one entry as its subject followed by what happened."""
     about = subject(entry)
     return f"{about}  {what_happened(entry)}" if about else what_happened(entry)
 
 
 def _broker_word(story: Story, head: Entry) -> str:
+    """Return the verb that sums up a broker's event group, such as `restarted` for a shutdown followed by a return."""
     back = story.back
     was_planned = head.kind is Kind.BROKER_SHUTTING_DOWN
     if was_planned and back is not None:
@@ -250,18 +261,19 @@ def _broker_word(story: Story, head: Entry) -> str:
 
 
 def counted_changes(counts: Mapping[Kind, int]) -> Iterator[tuple[Kind, str]]:
-    """Each kind with `12 leaders moved`, the worst first."""
+    """Yield each event kind with its count as text, such as `12 leaders moved`, most severe first."""
     for kind, (one, many) in _COUNTED.items():
         if counts.get(kind):
             yield kind, counted(counts[kind], one, many)
 
 
 def _counts(counts: Mapping[Kind, int]) -> Iterator[str]:
+    """Yield the event counts as phrases such as `12 leaders moved`, most severe first."""
     return (words for _, words in counted_changes(counts))
 
 
 def consequences(story: Story) -> str:
-    """How many of what followed: `312 leaders moved, 918 out of sync`."""
+    """Summarize the effects of an event group's cause, such as `312 leaders moved, 918 ISR shrinks`."""
     if story.head is None:
         if story.size == 1 and not story.dropped:
             return ""
@@ -284,12 +296,12 @@ def consequences(story: Story) -> str:
 
 
 def _moved_away(story: Story, returned_at: float) -> int:
-    """Leaders that moved while the broker was away: those that came back to it moved once, not twice."""
+    """Count the leader moves before the broker returned, so that a leader that moved back is not counted twice."""
     return sum(part.counts.get(Kind.LEADER_MOVED, 0) for part in story.parts if part.at < returned_at)
 
 
 def _named(story: Story) -> str:
-    """The topics of a story without a cause: `of orders, payments`; only the first of many."""
+    """List the first few topics of an event group, such as `orders, payments`, with an ellipsis if there are more."""
     names: dict[str, None] = {}
     for part in story.parts[:LOOKED_AT]:
         names.update(dict.fromkeys(part.topics[: NAMED + 1]))
@@ -300,7 +312,10 @@ def _named(story: Story) -> str:
 
 
 def outcome(story: Story, now: float | None = None) -> str:
-    """`healed after 41s`, or, while it goes on, `open for 41s` (only `open` without a clock)."""
+    """Describe how an event group ended, such as `resolved after 41s` or `ongoing for 41s`, or return "".
+
+    Without `now`, an open group is just `ongoing`.
+    """
     if story.healed_at is not None:
         took = story.healed_at - story.started_at
         if story.head is not None and story.head.kind is Kind.REASSIGNMENT_STARTED:
@@ -308,9 +323,9 @@ def outcome(story: Story, now: float | None = None) -> str:
         is_of_connectors = story.head is not None and story.head.kind is Kind.CONNECTOR_FAILED
         has_hurt = story.size + story.dropped > 2 or story.back is not None or is_of_connectors
         if story.head is not None and story.head.kind in BACK:
-            return "resolved" if has_hurt else ""  # Nobody saw when it went.
+            return "resolved" if has_hurt else ""  # The broker's departure was not observed.
         if story.back is not None and took < 1:
-            return ""  # Its going and its return were seen at once, before its replicas showed either.
+            return ""  # The departure and return were observed together, before any replica reflected them.
         return f"resolved after {_seconds(took)}" if has_hurt else ""
     if not story.is_open:
         return ""
@@ -318,7 +333,7 @@ def outcome(story: Story, now: float | None = None) -> str:
 
 
 def short_outcome(story: Story, now: float) -> str:
-    """The same in eleven cells: `healed 41s`, `open 3m`."""
+    """Describe how an event group ended in a compact form, such as `resolved 41s` or `ongoing 3m`."""
     if story.healed_at is not None:
         if (told := outcome(story)) in ("", "resolved"):
             return told
@@ -328,11 +343,12 @@ def short_outcome(story: Story, now: float) -> str:
 
 
 def _seconds(seconds: float) -> str:
+    """Format a duration in seconds, with tenths below 10 s and in larger units from 100 s."""
     return f"{seconds:.1f}s" if seconds < 10 else f"{int(seconds)}s" if seconds < 100 else age(seconds)
 
 
 def folded(story: Story) -> str:
-    """`broker 2 left: 312 leaders moved, 918 out of sync, healed after 41 s`."""
+    """Summarize an event group in one line, such as `broker 2 left: 312 leaders moved, resolved after 41s`."""
     rest = ", ".join(part for part in (consequences(story), outcome(story)) if part)
     if not rest:
         return title(story)

@@ -1,4 +1,4 @@
-"""What could not be read, a plain sentence each."""
+"""Formats read failures, which say what data could not be read from the cluster and why."""
 
 from __future__ import annotations
 
@@ -13,11 +13,14 @@ from ktui.widgets.text.cells import Line, Run, Tone
 
 SHOWN: Final = 2
 MOST_SHOWN: Final = 12
-"""Where they are looked for: among the problems."""
+"""The line limit on the problems screen, where users look for read failures."""
 
 
 def fault_lines(faults: Iterable[Fault], now: float, limit: int = SHOWN) -> tuple[Line, ...]:
-    """Blocking faults and cluster mismatches first; at most `limit` lines, the last saying how many more there are."""
+    """Format read failures as at most `limit` lines, with blocking failures and cluster mismatches first.
+
+    If some do not fit, the last line says how many more there are.
+    """
     ordered = sorted(faults, key=lambda fault: (not fault.blocks, fault.what != CLUSTER_MISMATCH))
     shown = ordered if len(ordered) <= limit else ordered[: limit - 1]
     lines = [_line(fault, now) for fault in shown]
@@ -29,6 +32,7 @@ def fault_lines(faults: Iterable[Fault], now: float, limit: int = SHOWN) -> tupl
 
 
 def _line(fault: Fault, now: float) -> Line:
+    """Format one read failure with its location, reason and age."""
     where = f", {safe(fault.where)}" if fault.where else ""
     reason = f": {safe(fault.reason)}"
     since = Run(f"  for {age(now - fault.since)}", Tone.MUTED)
@@ -36,6 +40,6 @@ def _line(fault: Fault, now: float) -> Line:
 
 
 def mark_for(snapshot: ClusterSnapshot, what: str, where: str | None = None) -> str:
-    """What stands for a value that is absent: `no right` when that is why, else `?`."""
+    """Return the placeholder for a missing value: `denied` if a permission is missing, and `?` otherwise."""
     concerned = (fault for fault in snapshot.faults if fault.what == what and where in (None, fault.where))
     return NO_RIGHT if any(is_missing_right(fault.reason) for fault in concerned) else UNKNOWN

@@ -1,4 +1,4 @@
-"""Numbers, bytes, ages and ids as text."""
+"""Formats numbers, sizes, durations and IDs for display."""
 
 from __future__ import annotations
 
@@ -14,17 +14,20 @@ NO_RIGHT: Final = DENIED
 
 
 def number(value: int | None) -> str:
-    """1224 to `1,224`; None to `?`."""
+    """Format an integer with thousands separators, as in `1,224`, or return `?` for None."""
     return UNKNOWN if value is None else f"{value:,}"
 
 
 def counted(value: int, one: str, many: str | None = None) -> str:
-    """`1 topic`, `1,224 topics`."""
+    """Format a count with its singular or plural noun, as in `1 topic` or `1,224 topics`."""
     return f"{value:,} {one if value == 1 else many or one + 's'}"
 
 
 def size(value: int | None) -> str:
-    """Bytes in at most five cells: `0`, `812`, `4.1K`, `41G`; units are powers of 1,024. `?` for less than none."""
+    """Format a byte count in at most five cells, such as `812`, `4.1K` or `41G`, using powers of 1,024.
+
+    Returns `?` for None or a negative value.
+    """
     if value is None or value < 0:
         return UNKNOWN
     if value < 1024:
@@ -40,7 +43,7 @@ def size(value: int | None) -> str:
 
 
 def size_in_words(value: int | None) -> str:
-    """`812 bytes`, `4.1 KiB`; None to `?`."""
+    """Format a byte count with its full unit, such as `812 bytes` or `4.1 KiB`, or return `?` for None."""
     text = size(value)
     if value is None or value < 0:
         return text
@@ -48,7 +51,7 @@ def size_in_words(value: int | None) -> str:
 
 
 def rate(value: float | None) -> str:
-    """Something a second in at most five cells: `0`, `<0.1`, `3.4`, `402`, `12.4k`; None to `?`."""
+    """Format a per-second rate in at most five cells, such as `<0.1`, `3.4` or `12.4k`, or return `?` for None."""
     if value is None:
         return UNKNOWN
     if value <= 0:
@@ -66,7 +69,7 @@ def rate(value: float | None) -> str:
 
 
 def age(seconds: float) -> str:
-    """In one unit and at most four cells: `41s`, `3m`, `5h`, `12d`."""
+    """Format a duration in its largest unit and at most four cells, such as `41s`, `3m` or `12d`."""
     whole = max(0, int(seconds))
     for unit, letter in UNITS:
         if whole >= unit:
@@ -75,7 +78,7 @@ def age(seconds: float) -> str:
 
 
 def duration_ms(milliseconds: int | None) -> str:
-    """A configured duration: `7d`, `36h`, `250ms`; -1 to `forever`, None to `?`."""
+    """Format a configured duration, such as `7d` or `250ms`. Returns `forever` for -1 and `?` for None."""
     if milliseconds is None:
         return UNKNOWN
     if milliseconds < 0:
@@ -84,26 +87,27 @@ def duration_ms(milliseconds: int | None) -> str:
 
 
 def percent(part: int, whole: int) -> str:
-    """`41%`; `?` where the part is not a part of the whole, as odd answers have it."""
+    """Format `part` as a percentage of `whole`, or return `?` if inconsistent data puts it outside 0 to 100%."""
     return f"{100 * part / whole:.0f}%" if whole and 0 <= part <= whole else UNKNOWN
 
 
 def signed_percent(share: float) -> str:
-    """A deviation: 0.1 to `+10%`."""
+    """Format a fraction as a signed percentage, such as `+10%` for 0.1."""
     rounded = round(100 * share)
     return f"{rounded:+d}%" if rounded else "0%"
 
 
 def ids(brokers: Iterable[int]) -> str:
+    """Join IDs with commas."""
     return ", ".join(map(str, brokers))
 
 
 def topic_id(value: bytes | None) -> str:
-    """22 characters as Kafka's own tools write them (base64url without padding); None to `?`."""
+    """Format a topic ID as Kafka's tools do (22 characters of unpadded base64url), or return `?` for None."""
     return UNKNOWN if value is None else urlsafe_b64encode(value).rstrip(b"=").decode("ascii")
 
 
 def first_few(names: Sequence[str], limit: int) -> str:
-    """`billing, audit and 4 more`."""
+    """List up to `limit` names and count the rest, as in `billing, audit and 4 more`."""
     more = f" and {number(len(names) - limit)} more" if len(names) > limit else ""
     return ", ".join(names[:limit]) + more

@@ -1,4 +1,4 @@
-"""The first line of the screen: is it OK, in which cluster, and how old is what is shown."""
+"""Builds the header line, which shows the cluster's name, its health and the age of the data."""
 
 from __future__ import annotations
 
@@ -29,23 +29,26 @@ PRODUCTION_COLOR: Final = "red"
 
 @frozen
 class Surroundings:
-    """What the header says besides the snapshot."""
+    """The information that the header shows in addition to the cluster snapshot."""
 
     name: str
     environment: str | None = None
     color: str | None = None
-    """Of the badge with name and environment; None: no badge, except in production."""
+    """The badge colour for the name and environment. If None, only production clusters get a badge."""
     is_read_only: bool = False
     is_locked: bool = False
     unlocked_s: float | None = None
-    """How long changes stay unlocked; None: they are locked, or were never."""
+    """The time until changes are locked again, or None if they are locked or never were."""
     age: Line = ()
     verdict: Verdict = CONNECTING
     rates: RatesView = EMPTY_VIEW
 
 
 def segments(snapshot: ClusterSnapshot, around: Surroundings) -> tuple[StatusSegment, ...]:
-    """Rank 0 never goes: health, brokers and age; partitions and topics go first."""
+    """Build the header's segments, ranked by the order in which they are dropped on a narrow screen.
+
+    Health, brokers and data age (rank 0) always stay. The partition and topic counts are dropped first.
+    """
     parts = [StatusSegment((_badge(around.name, around),), rank=1)]
     if around.environment:
         parts.append(StatusSegment((_badge(around.environment, around),), rank=3))
@@ -74,7 +77,9 @@ def _muted(text: str) -> Line:
 
 
 def age_line(heard_s: float | None, period_s: float, *, paused_s: float | None = None) -> Line:
-    """`live` while the data is younger than two periods, its age beyond; `PAUSED` and the age of the picture."""
+    """Return the freshness indicator: `live` within two poll periods, the data's age after that, or `PAUSED`
+    with its age.
+    """
     if paused_s is not None:
         return (Run(f"PAUSED {age(paused_s)}", Tone.WARN),)
     if heard_s is None:
@@ -85,12 +90,12 @@ def age_line(heard_s: float | None, period_s: float, *, paused_s: float | None =
 
 
 def silence(heard_s: float | None, period_s: float) -> float | None:
-    """The age of the data once it is too old to be called the present."""
+    """Return the age of the data if it is too old to count as current, and None otherwise."""
     return heard_s if heard_s is not None and heard_s >= max(5.0, 4 * period_s) else None
 
 
 def _lock(around: Surroundings) -> Run | None:
-    """Whether the cluster can be changed, where that is not a matter of course."""
+    """Return the `read-only`, `locked` or `UNLOCKED` indicator, or None if changes are unrestricted."""
     if around.is_read_only:
         return Run("read-only", Tone.ACCENT)
     if around.is_locked:
@@ -99,7 +104,7 @@ def _lock(around: Surroundings) -> Run | None:
 
 
 def _badge(text: str, around: Surroundings) -> Run:
-    """Name and environment of a cluster that must not be taken for another stand on a colour of their own."""
+    """Style the cluster's name or environment, on a coloured background if it has a colour or is production."""
     color = around.color or (PRODUCTION_COLOR if is_production(around.environment) else None)
     if color is not None:
         return Run(f" {safe(text)} ", BADGES[color])
@@ -107,6 +112,7 @@ def _badge(text: str, around: Surroundings) -> Run:
 
 
 def _brokers(snapshot: ClusterSnapshot) -> Line:
+    """Format the number of live and known brokers, such as `2/3 brokers`, highlighted if any are down or unknown."""
     if not snapshot.brokers_loaded:
         return _muted(f"{UNKNOWN} brokers")
     known = len(snapshot.brokers)

@@ -1,4 +1,4 @@
-"""Explains that an internal topic cannot be created, wherever that shows as something else."""
+"""Messages that explain an empty group list when the offsets topic cannot be created."""
 
 from __future__ import annotations
 

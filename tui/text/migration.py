@@ -1,4 +1,4 @@
-"""A cluster between ZooKeeper and KRaft, in words: which side is the truth for what, and how far the copy is."""
+"""Describes a ZooKeeper to KRaft migration: which side is the source of truth, and how far dual write has got."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from ktui.tui.text.formats import age, counted, ids, number
 from ktui.widgets.text.cells import Line, Run, Tone, line
 
 KEEPS_UP_S = 15.0
-"""A copy that is younger is a copy of all; it is read every five seconds."""
+"""The age up to which ZooKeeper's copy of the metadata counts as current. It is read every five seconds."""
 HEADLINE = "Migrating from ZooKeeper to KRaft: metadata is written to both."
 WITHOUT_ZOOKEEPER = "Migrating from ZooKeeper: the KRaft quorum is the source of truth."
 
 
 def migration_lines(snapshot: ClusterSnapshot, now: float) -> Iterator[Line]:
-    """What stands above the quorum while the cluster is migrating."""
+    """Yield the migration status lines that are shown above the quorum table."""
     migration = snapshot.migration
     if migration is None:
         yield (Run(WITHOUT_ZOOKEEPER, Tone.WARN),)
@@ -28,10 +28,11 @@ def migration_lines(snapshot: ClusterSnapshot, now: float) -> Iterator[Line]:
 
 
 def copied_words(snapshot: ClusterSnapshot, now: float) -> tuple[str, Tone]:
-    """`ZooKeeper has offset 812 of 830, keeps up, written 2s ago`.
+    """Return the text and tone for dual write, such as `ZooKeeper is at offset 812 of 830, keeping up, written
+    2s ago`.
 
-    Both numbers are of different moments, so records between them are a lag only once the copy is old: the
-    controllers write it anew with every batch of the metadata log, twice a second when nothing happens.
+    The two offsets are read at different times, so their difference counts as lag only once ZooKeeper's copy is
+    old. The controllers update it with every metadata log batch, which is twice per second on an idle cluster.
     """
     migration, quorum = snapshot.migration, snapshot.quorum
     if migration is None or migration.copied_offset is None:
@@ -54,7 +55,7 @@ def copied_words(snapshot: ClusterSnapshot, now: float) -> tuple[str, Tone]:
 
 
 def sides_words(snapshot: ClusterSnapshot, migration: Migration) -> str:
-    """`1, 2 in ZooKeeper mode; 3 in KRaft mode`."""
+    """List the brokers by mode, as in `1, 2 in ZooKeeper mode; 3 in KRaft mode`."""
     old = set(migration.zookeeper_brokers)
     new = [b.id for b in snapshot.brokers if b.state is BrokerState.UP and b.id not in old]
     sides = [f"{ids(sorted(old))} in ZooKeeper mode"] if old else []

@@ -1,4 +1,4 @@
-"""Which controllers are behind, and whether a majority has the leader's log, in words."""
+"""Describes lagging controllers, and whether a majority has caught up with the quorum leader."""
 
 from __future__ import annotations
 
@@ -25,6 +25,7 @@ __all__ = [
 
 
 def behind_words(replica: QuorumReplica) -> str:
+    """Describe how far a quorum replica lags in time and records, or say that it is not responding."""
     if replica.log_end_offset is None:
         return f"{replica.id} is not responding"
     records = "" if replica.lag_records is None else f", {counted(replica.lag_records, 'record')}"
@@ -33,7 +34,7 @@ def behind_words(replica: QuorumReplica) -> str:
 
 
 def majority_sentence(quorum: Quorum) -> Run:
-    """`majority caught up: 3 of 3`, or that there is none."""
+    """Return styled text that says whether a majority of voters has caught up, such as `majority caught up: 3 of 3`."""
     caught_up = sum(1 for voter in quorum.voters if is_caught_up(voter))
     unknown = sum(1 for voter in quorum.voters if is_caught_up(voter) is None)
     voters = len(quorum.voters)

@@ -1,4 +1,4 @@
-"""The help's words about throughput: what is counted, what is estimated, and what asking costs."""
+"""The help text about throughput: what is measured, what is estimated, and how much traffic polling causes."""
 
 from __future__ import annotations
 
@@ -27,6 +27,7 @@ _WIDTH: Final = 74
 
 
 def rates_lines(rates: RatesView) -> Iterator[Line]:
+    """Yield the wrapped lines of the help page's Throughput section."""
     yield (Run("Throughput", Tone.TITLE),)
     for sentence in (*WORDS, *_now(rates)):
         for piece in wrap_line(line(sentence), _WIDTH):
@@ -34,7 +35,7 @@ def rates_lines(rates: RatesView) -> Iterator[Line]:
 
 
 def left_out_words(rates: RatesView) -> str | None:
-    """What of the marked has no history, for there is no room; None: all of it has."""
+    """Return a warning that some marked partitions have no history because of the limit, or None if all have one."""
     if not rates.pins_left_out:
         return None
     left_out = counted(rates.pins_left_out, "partition")
@@ -42,6 +43,7 @@ def left_out_words(rates: RatesView) -> str | None:
 
 
 def _now(rates: RatesView) -> Iterator[str]:
+    """Yield notes about the current polling interval, history limits and ktui's own traffic."""
     if rates.active_period_s > 1:
         yield f"Because many topics are active, each is polled every {rates.active_period_s:g}s."
     if rates.shortened:

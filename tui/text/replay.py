@@ -1,4 +1,4 @@
-"""What is written about a replay: where it is, and which moment is meant by what was typed."""
+"""Formats the replay position, and parses the seek targets that users type."""
 
 from __future__ import annotations
 
@@ -18,7 +18,9 @@ MEANT: Final = "14:02, 14:02:11, -5m, +30s, 50%, start, end or 2026-11-24T14:02:
 
 
 def replay_line(playing: Playing, at: float, times: Times) -> Line:
-    """`REPLAY 14:02:11`, with the speed when it is not that of life, or with what it does instead of playing."""
+    """Return the replay indicator, such as `REPLAY 14:02:11`, plus the speed if it is not 1x or the state if
+    not playing.
+    """
     how = ""
     if playing.is_searching:
         how = " SEEKING"
@@ -32,9 +34,9 @@ def replay_line(playing: Playing, at: float, times: Times) -> Line:
 
 
 def moment_of(text: str, playing: Playing, times: Times) -> float:
-    """The moment that is meant, seconds since the epoch; ValueError says what to type instead.
+    """Parse a seek target into seconds since the epoch. Raises ValueError with advice if it is invalid.
 
-    Counted from where it is: `-5m`, `+30s`. Without a zone: the one that is shown.
+    `-5m` and `+30s` are relative to the current position. A time without a zone uses the displayed zone.
     """
     typed = one_spaced(text)
     word = typed.lower()
@@ -58,16 +60,19 @@ def moment_of(text: str, playing: Playing, times: Times) -> float:
 
 
 def _read(text: str, playing: Playing, times: Times) -> float:
+    """Parse a time into seconds since the epoch, treating the replay position as the current time."""
     return read_moment(text, round(playing.at * 1000), times.shown_zone) / 1000
 
 
 def _time_of_day(text: str, playing: Playing, times: Times) -> float:
-    """On the day that is shown, or the nearest one on which it is in the recording."""
+    """Return the timestamp of a clock time on the displayed day, or on the nearest day that puts it within the
+    recording.
+    """
     here = Times(is_utc=True) if text.lower().endswith(("z", "utc")) else times
     today = here.moment(playing.at).date()
     first = _read(f"{today} {text}", playing, times)
     for day in sorted(range(-7, 8), key=abs):
-        with suppress(NotAMoment):  # on that day clocks skipped the time, or showed it twice
+        with suppress(NotAMoment):  # A clock change skipped or repeated the time on that day.
             at = _read(f"{today + timedelta(days=day)} {text}", playing, times)
             if not beyond(at, playing, times):
                 return at
@@ -75,7 +80,7 @@ def _time_of_day(text: str, playing: Playing, times: Times) -> float:
 
 
 def beyond(at: float, playing: Playing, times: Times) -> str:
-    """A sentence where the moment is not in the recording; else empty."""
+    """Return a message if the timestamp is outside the recording, and "" otherwise."""
     if at < playing.begins_at - _NEAR_S:
         return f"{times.full(at)} is before the start of the recording ({times.full(playing.begins_at)})."
     if at > playing.ends_at + _NEAR_S:

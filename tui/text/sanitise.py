@@ -1,4 +1,4 @@
-"""The one function that every string from a cluster passes on its way to the terminal."""
+"""Escapes untrusted text. Every string from a cluster passes through `safe` before it reaches the terminal."""
 
 from __future__ import annotations
 
@@ -8,9 +8,10 @@ _can_be_shown: Callable[[str], bool] = str.isprintable
 
 
 def show_only(can_be_shown: Callable[[str], bool]) -> None:
-    """Say once, at the start, what the terminal can show; asked of whole texts and of single characters.
+    """Set the predicate that decides which text the terminal can display. Call this once, at startup.
 
-    What `str.isprintable` refuses is never shown.
+    The predicate receives both whole strings and single characters. Text that `str.isprintable` rejects is
+    never shown.
     """
     global _can_be_shown
     _can_be_shown = can_be_shown
@@ -29,6 +30,7 @@ def safe(text: str) -> str:
 
 
 def _visible(character: str) -> str:
+    """Return the hex escape sequence for a character."""
     code = ord(character)
     if code <= 0xFF:
         return f"\\x{code:02x}"

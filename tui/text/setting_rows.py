@@ -1,4 +1,4 @@
-"""The configuration of a topic as rows: what was set on the topic itself first."""
+"""Builds table rows for a topic's configs, with the topic's own overrides first."""
 
 from __future__ import annotations
 
@@ -33,17 +33,18 @@ SOURCE_WORDS: Final = {
     "group": "group",
     "unknown": UNKNOWN,
 }
-"""By what the source is called; each is the place where the value was set."""
+"""The label for each config source, which is the place where the value was set."""
 
 
 def rows(values: Iterable[ConfigValue], matches: Callable[[str], bool]) -> list[Row]:
-    """Overrides first, then by name."""
+    """Return table rows for the configs whose names match, with topic overrides first and then sorted by name."""
     shown = (value for value in values if matches(value.name))
     ordered = sorted(shown, key=lambda value: (value.source != TOPIC, value.name))
     return [_row(value) for value in ordered]
 
 
 def _row(value: ConfigValue) -> Row:
+    """Build the row for one config, muted unless it is a topic override."""
     is_own = value.source == TOPIC
     tone = Tone.NORMAL if is_own else Tone.MUTED
     source = SOURCE_WORDS.get(str(value.source), str(value.source))
@@ -56,7 +57,7 @@ def _row(value: ConfigValue) -> Row:
 
 
 def value_cell(value: ConfigValue, tone: Tone) -> Line:
-    """What it is for people, then as it is set: `7d  604800000`."""
+    """Format a config value with readable units followed by the raw value, as in `7d  604800000`."""
     words = "" if value.is_sensitive else in_words(value.name, value.value or "")
     if not words:
         return (Run(value_text(value), tone),)
@@ -64,7 +65,7 @@ def value_cell(value: ConfigValue, tone: Tone) -> Line:
 
 
 def in_words(name: str, value: str) -> str:
-    """`7d` for many milliseconds, `64 MiB` for many bytes; nothing where the number says as much."""
+    """Return a duration or size config in readable units, such as `7d` or `64 MiB`, or "" if that would add nothing."""
     if value == NO_LIMIT or (value == "-1" and name in _ENDLESS):
         return "no limit"
     if not value.isdecimal() or len(value) > len(NO_LIMIT) or int(value) < 1_000:
@@ -76,6 +77,7 @@ def in_words(name: str, value: str) -> str:
 
 
 def value_text(value: ConfigValue) -> str:
+    """Return a config's raw value for display, or a placeholder if it is sensitive, unknown or empty."""
     if value.is_sensitive:
         return HIDDEN
     if value.value is None:

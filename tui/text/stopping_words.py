@@ -1,4 +1,4 @@
-"""What speaks against the stop of a broker or a controller, in words."""
+"""Describes the reasons that a broker or controller is not safe to stop."""
 
 from __future__ import annotations
 
@@ -11,9 +11,10 @@ from ktui.tui.text.sanitise import safe
 
 
 def harm(reason: Reason, *, is_warning: bool = False) -> str:
-    """`4 partitions of orders would refuse writes until broker 2 is back in sync (2m at this pace)`.
+    """Describe the impact of a stop, such as `4 partitions of orders would be offline until broker 2 is back in
+    sync`.
 
-    `is_warning`: it is so at every restart.
+    `is_warning` selects the wording for an impact that every restart has.
     """
     if is_warning:
         return _WARNINGS[reason.kind](reason)
@@ -21,7 +22,7 @@ def harm(reason: Reason, *, is_warning: bool = False) -> str:
 
 
 def with_detail(reason: Reason) -> str:
-    """Describe a block, followed by the error behind it."""
+    """Describe a reason that blocks a stop, followed by the error behind it."""
     return harm(reason) + ("" if reason.detail is None else f": {safe(reason.detail)}")
 
 
@@ -32,7 +33,7 @@ def unverified_list(verdict: Verdict) -> str | None:
 
 
 def partitions(reason: Reason) -> str:
-    """`orders-3`, `4 partitions of orders`, `20 partitions of 3 topics`."""
+    """Name the affected partitions, as in `orders-3`, `4 partitions of orders` or `20 partitions of 3 topics`."""
     if reason.total == 1:
         topic, (index,) = reason.by_topic[0]
         return f"{safe(topic)}-{index}"
@@ -41,13 +42,14 @@ def partitions(reason: Reason) -> str:
 
 
 def nodes(ids: Sequence[int], kind: str = "broker") -> str:
-    """`broker 2`, `brokers 2, 4 and 5`."""
+    """Format node IDs as `broker 2` or `brokers 2, 4 and 5`."""
     if len(ids) == 1:
         return f"{kind} {ids[0]}"
     return f"{kind}s {', '.join(map(str, ids[:-1]))} and {ids[-1]}"
 
 
 def _until_in_sync(reason: Reason) -> str:
+    """Return a sentence ending that names the brokers to wait for, or advises against stopping the nodes together."""
     if not reason.waits_for:
         return ": do not stop these nodes at the same time"
     verb = "is" if len(reason.waits_for) == 1 else "are"
@@ -56,16 +58,19 @@ def _until_in_sync(reason: Reason) -> str:
 
 
 def _would(harm_: str) -> Callable[[Reason], str]:
+    """Return a formatter for messages of the form `<partitions> would <impact> until <brokers> are back in sync`."""
     return lambda reason: f"{partitions(reason)} would {harm_}{_until_in_sync(reason)}"
 
 
 def _meanwhile(harm_: str, one: str, many: str) -> Callable[[Reason], str]:
+    """Return a formatter for messages of the form `<partitions> would <impact> during the restart: <explanation>`."""
     return lambda reason: (
         f"{partitions(reason)} would {harm_} during the restart: {one if reason.total == 1 else many}"
     )
 
 
 def _no_majority(reason: Reason) -> str:
+    """Explain that there is no active controller, or that the quorum would lose its majority."""
     if reason.is_so_now:
         missing = f": start {nodes(reason.waits_for, 'controller')}" if reason.waits_for else ""
         return f"there is no active controller, so no partition would get a new leader{missing}"
@@ -78,20 +83,24 @@ def _no_majority(reason: Reason) -> str:
 
 
 def _cure(reason: Reason) -> str:
+    """Explain that partitions already have too few in-sync replicas and this broker may be the first to catch up."""
     verb = "has" if reason.total == 1 else "have"
     return f"{partitions(reason)} {verb} too few in-sync replicas already, and this broker may be the first to catch up"
 
 
 def _moving(reason: Reason) -> str:
+    """Explain that partitions are being reassigned to this broker."""
     verb = "is" if reason.total == 1 else "are"
     return f"{partitions(reason)} {verb} being reassigned to this broker: wait for the reassignment to finish"
 
 
 def _minimum_unknown(reason: Reason) -> str:
+    """Explain that partitions might go under min ISR because min.insync.replicas could not be read."""
     return f"{partitions(reason)} might go under min ISR: min.insync.replicas could not be read"
 
 
 def _unknown(reason: Reason) -> str:
+    """Explain which missing information prevents the stop from being verified as safe."""
     if reason.unseen is Unseen.MINIMUM and not reason.waits_for:
         return _minimum_unknown(reason)
     if reason.unseen is Unseen.MINIMUM:

@@ -1,4 +1,4 @@
-"""Instants as clock times, local or UTC."""
+"""Formats timestamps in local time or UTC."""
 
 from __future__ import annotations
 
@@ -9,34 +9,39 @@ from typing import Final
 from ktui.frozen import frozen
 
 LATEST_S: Final = 250_000_000_000
-"""Python has no dates much later. Records get there when their producer writes microseconds or nanoseconds."""
+"""A timestamp close to the latest date that Python supports. Records exceed it if their producer writes
+microseconds or nanoseconds.
+"""
 
 
 @frozen
 class Times:
-    """How instants (seconds since the epoch) are written."""
+    """A formatter for timestamps (seconds since the epoch) in local time or UTC."""
 
     is_utc: bool = False
     zone: tzinfo | None = None
-    """The local zone; None: this machine's."""
+    """The local time zone, or None for the system's."""
 
     def toggled(self) -> Times:
+        """Return a copy that is switched between UTC and local time."""
         return replace(self, is_utc=not self.is_utc)
 
     @property
     def name(self) -> str:
+        """Return `UTC` or `local time`."""
         return "UTC" if self.is_utc else "local time"
 
     @property
     def shown_zone(self) -> tzinfo | None:
-        """In which times are written, and in which those are read that are typed. None: this machine's."""
+        """Return the zone in which times are displayed and typed times are parsed, or None for the system's."""
         return UTC if self.is_utc else self.zone
 
     def moment(self, at: float) -> datetime:
+        """Convert a timestamp to a datetime in the displayed zone."""
         return datetime.fromtimestamp(at, UTC).astimezone(self.shown_zone)
 
     def short(self, at: float, now: float) -> str:
-        """At most eight cells: `13:58:29` today, `Nov 12` this year, `2024-11` before."""
+        """Format a timestamp in at most eight cells: `13:58:29` today, `Nov 12` this year, or else `2024-11`."""
         if at > LATEST_S:
             return "?"
         moment, today = self.moment(at), self.moment(now)
@@ -45,11 +50,13 @@ class Times:
         return f"{moment:%b %d}" if moment.year == today.year else f"{moment:%Y-%m}"
 
     def clock(self, at: float) -> str:
-        """`13:58:29`, with a Z in UTC."""
+        """Format a timestamp as `13:58:29`, followed by `Z` in UTC."""
         return f"{self.moment(at):%H:%M:%S}{'Z' if self.is_utc else ''}"
 
     def exact(self, at: float, now: float) -> str:
-        """At most twelve cells: `13:58:29.002` today, `Nov 12 13:58` this year, `2024-11-12` before."""
+        """Format a timestamp in at most twelve cells: `13:58:29.002` today, `Nov 12 13:58` this year, or else
+        `2024-11-12`.
+        """
         if at > LATEST_S:
             return "?"
         moment, today = self.moment(at), self.moment(now)
@@ -58,5 +65,5 @@ class Times:
         return f"{moment:%b %d %H:%M}" if moment.year == today.year else f"{moment:%Y-%m-%d}"
 
     def full(self, at: float) -> str:
-        """`2026-11-23 13:58:29 CET`."""
+        """Format a timestamp with its date and zone, as in `2026-11-23 13:58:29 CET`."""
         return f"{self.moment(at):%Y-%m-%d %H:%M:%S %Z}"

@@ -1,4 +1,4 @@
-"""The words for states and classes, and how alarming each is."""
+"""Labels, symbols and tones for cluster modes, broker states and partition health."""
 
 from __future__ import annotations
 
@@ -57,11 +57,16 @@ NOT_LOADED_WORD: Final = "not loaded"
 
 
 def class_run(which: PartitionClass) -> Run:
+    """Return the styled label of a partition health class, such as `under-replicated`."""
     return Run(CLASS_WORD[which], CLASS_TONE[which])
 
 
 def health_run(health: Health) -> Run:
-    """The worst class of a topic with its count, `moving` and `not read yet` when nothing is worse."""
+    """Return a topic's worst partition class and its count as styled text.
+
+    If no partition is unhealthy, the text reports unloaded partitions, unknown ISRs or reassignments, or else
+    `ok`.
+    """
     worst = health.worst
     if worst is not PartitionClass.OK:
         return Run(f"{health.of_class(worst):,} {CLASS_WORD[worst]}", CLASS_TONE[worst])
@@ -75,5 +80,5 @@ def health_run(health: Health) -> Run:
 
 
 ABSENT: Final = "<null>"
-"""What stands for a key or value that is not there: no text that is likely to be in a record."""
+"""The placeholder for a null key or value, chosen to be unlikely as the text of a record."""
 EMPTY: Final = "<empty>"
