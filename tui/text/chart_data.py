@@ -70,16 +70,16 @@ class ChartQuestion:
 
 def subject_of(topics: Iterable[str], partitions: Mapping[str, Iterable[int]]) -> ChartSubject:
     """Build a chart subject from the given partitions or, if there are none, from the topics."""
-    words = [f"{name}:{index}" for name, indexes in partitions.items() for index in indexes]
-    return " ".join(words or topics) or None
+    names = [f"{name}:{index}" for name, indexes in partitions.items() for index in indexes]
+    return " ".join(names or topics) or None
 
 
 def named(subject: ChartSubject) -> tuple[str | tuple[str, int], ...]:
     """Return the distinct topic names and `(topic, partition)` pairs in a chart subject."""
-    return tuple(map(_read, dict.fromkeys(subject.split()))) if isinstance(subject, str) else ()
+    return tuple(map(_parse_series_key, dict.fromkeys(subject.split()))) if isinstance(subject, str) else ()
 
 
-def _read(word: str) -> str | tuple[str, int]:
+def _parse_series_key(word: str) -> str | tuple[str, int]:
     """Parse `orders:3` into a `(topic, partition)` pair, and return a plain topic name unchanged."""
     name, _, index = word.rpartition(":")
     return (name, int(index)) if name and index.isascii() and index.isdigit() else word
@@ -98,7 +98,7 @@ def title_of(subject: ChartSubject) -> str:
         return f"broker {subject}"
     keys, names = named(subject), names_of(subject)
     if len(keys) <= TITLE_NAMES:
-        return " ".join(map(_full_name, keys))
+        return " ".join(map(_full_series_name, keys))
     if len(names) == 1:
         return f"{len(keys)} partitions of {safe(names[0])}"
     return f"{len(keys)} {'topics' if len(names) == len(keys) else 'partitions'}"
@@ -115,23 +115,27 @@ def chart_data(
 
     A single topic is drawn with its busiest partitions, and the cluster with its busiest brokers.
     """
-    wholes = _wholes(question.subject)
-    shown = wholes if len(wholes) <= NAMED else _busiest(wholes, rates, question.span, NAMED)
-    keys = [*shown, *_parts(question, rates, snapshot)]
-    name_of = _name if len(names_of(question.subject)) == 1 else _full_name
+    main_keys = _main_series_keys(question.subject)
+    shown = main_keys if len(main_keys) <= NAMED else _busiest_keys(main_keys, rates, question.span, NAMED)
+    keys = [*shown, *_breakdown_keys(question, rates, snapshot)]
+    format_name = _short_series_name if len(names_of(question.subject)) == 1 else _full_series_name
     is_bytes = question.measure is Measure.BYTES
     series = tuple(
-        _series(
-            name_of(key), key, question.span, rates, factor=_record_bytes(rates, key) if is_bytes else 1.0
+        _build_series(
+            format_name(key),
+            key,
+            question.span,
+            rates,
+            factor=_average_record_size(rates, key) if is_bytes else 1.0,
         )
         for key in keys
     )
     end = float(int(now))
     notes = [f"{MEAN_S:.0f}s average"] if question.span is SPANS[0] else []
     notes += [ESTIMATE] if is_bytes else []
-    notes += [f"the {len(shown)} busiest"] if 0 < len(shown) < len(wholes) else []
+    notes += [f"the {len(shown)} busiest"] if 0 < len(shown) < len(main_keys) else []
     notes += [rates.shortened] if rates.shortened else []
-    notes += [words] if (words := left_out_words(rates)) else []
+    notes += [warning] if (warning := left_out_words(rates)) else []
     notes += [] if isinstance(question.subject, str) else ["includes internal topics"]
     return ChartData(
         f"{'Bytes' if is_bytes else 'Messages'} per second: {title_of(question.subject)}",
@@ -142,48 +146,48 @@ def chart_data(
         zone=question.zone,
         number=short_number if is_bytes else rate,
         note="; ".join(notes),
-        empty_text=_empty_text(question, rates, snapshot),
+        empty_text=_empty_chart_message(question, rates, snapshot),
         happened=happenings(timeline, since=end - question.span.seconds),
     )
 
 
-def _wholes(subject: ChartSubject) -> tuple[Key, ...]:
+def _main_series_keys(subject: ChartSubject) -> tuple[Key, ...]:
     """Return the rate keys for the subject itself, without a breakdown by partition or broker."""
     if subject is None:
         return (CLUSTER,)
     return (subject,) if isinstance(subject, int) else named(subject)
 
 
-def _parts(question: ChartQuestion, rates: RatesView, snapshot: ClusterSnapshot) -> Sequence[Key]:
+def _breakdown_keys(query: ChartQuestion, rates: RatesView, snapshot: ClusterSnapshot) -> Sequence[Key]:
     """Return the keys of the busiest brokers of the cluster, or the busiest partitions of a single topic.
 
     Partitions have only five minutes of history, so longer spans have no partition series.
     """
-    subject, span = question.subject, question.span
+    subject, span = query.subject, query.span
     if subject is None:
-        return _busiest((broker.id for broker in snapshot.brokers), rates, span)
+        return _busiest_keys((broker.id for broker in snapshot.brokers), rates, span)
     keys = named(subject)
     topic = snapshot.topics.get(keys[0]) if len(keys) == 1 and isinstance(keys[0], str) else None
     if topic is None or topic.partition_count < 2 or span is not SPANS[0]:
         return ()
-    return _busiest(((topic.name, index) for index in range(topic.partition_count)), rates, span)
+    return _busiest_keys(((topic.name, index) for index in range(topic.partition_count)), rates, span)
 
 
-def _busiest(keys: Iterable[Key], rates: RatesView, span: ChartSpan, most: int = PARTS) -> list[Key]:
+def _busiest_keys(keys: Iterable[Key], rates: RatesView, span: ChartSpan, limit: int = PARTS) -> list[Key]:
     """Return the keys with the highest average rate, in their original order.
 
     The average covers the whole span, so that lines do not keep appearing and disappearing.
     """
-    known: list[tuple[float, int, Key]] = []
-    for place, key in enumerate(keys):
+    ranked: list[tuple[float, int, Key]] = []
+    for index, key in enumerate(keys):
         values = [point.value for point in rates.history(key, span.seconds) if point.value is not None]
         if values:
-            known.append((-sum(values) / len(values), place, key))
-    chosen = sorted(sorted(known, key=lambda each: each[:2])[:most], key=lambda each: each[1])
+            ranked.append((-sum(values) / len(values), index, key))
+    chosen = sorted(sorted(ranked, key=lambda entry: entry[:2])[:limit], key=lambda entry: entry[1])
     return [key for _, _, key in chosen]
 
 
-def _name(key: Key) -> str:
+def _short_series_name(key: Key) -> str:
     """Return the legend label for a series, with a partition abbreviated as `p3`."""
     if isinstance(key, tuple):
         return f"p{key[1]}"
@@ -192,27 +196,31 @@ def _name(key: Key) -> str:
     return safe(key) if isinstance(key, str) else "cluster"
 
 
-def _full_name(key: Key) -> str:
+def _full_series_name(key: Key) -> str:
     """Return the legend label for a series, with a partition written as `orders-3`."""
-    return f"{safe(key[0])}-{key[1]}" if isinstance(key, tuple) else _name(key)
+    return f"{safe(key[0])}-{key[1]}" if isinstance(key, tuple) else _short_series_name(key)
 
 
-def _record_bytes(rates: RatesView, key: Key) -> float | None:
+def _average_record_size(rates: RatesView, key: Key) -> float | None:
     """Return the average record size for a series, or None if unknown. A partition uses its topic's average."""
     if isinstance(key, tuple):
         return rates.record_bytes(key[0])
     return rates.record_bytes(key) if isinstance(key, str) else rates.total_record_sizes.get(key)
 
 
-def _series(name: str, key: Key, span: ChartSpan, rates: RatesView, *, factor: float | None) -> ChartSeries:
+def _build_series(
+    name: str, key: Key, span: ChartSpan, rates: RatesView, *, factor: float | None
+) -> ChartSeries:
     """Build a smoothed chart series from a key's rate history, multiplied by `factor`."""
     points = rates.history(key, span.seconds)
-    values = tuple(None if mean is None or factor is None else mean * factor for mean in _means(points))
+    values = tuple(
+        None if mean is None or factor is None else mean * factor for mean in _moving_average(points)
+    )
     joined_s = max(span.joined_s, 3 * rates.active_period_s) if span.seconds else inf
     return ChartSeries(name, tuple(point.at for point in points), values, joined_s=joined_s)
 
 
-def _means(points: Iterable[Point]) -> Iterator[float | None]:
+def _moving_average(points: Iterable[Point]) -> Iterator[float | None]:
     """Yield the moving average of the points, because raw samples are too noisy to form a line. Gaps are preserved."""
     window: deque[tuple[float, float]] = deque()
     for point in points:
@@ -226,22 +234,23 @@ def _means(points: Iterable[Point]) -> Iterator[float | None]:
         yield sum(value for _, value in window) / len(window)
 
 
-def _empty_text(question: ChartQuestion, rates: RatesView, snapshot: ClusterSnapshot) -> str:
+def _empty_chart_message(query: ChartQuestion, rates: RatesView, snapshot: ClusterSnapshot) -> str:
     """Return the message that explains why a chart has no data."""
-    for name in names_of(question.subject):
+    for name in names_of(query.subject):
         if snapshot.is_loaded and snapshot.topics.get(name) is None:
             return f"Topic {safe(name)} does not exist in this cluster."
-    if isinstance(question.subject, int) and snapshot.broker(question.subject) is None:
-        return f"Broker {question.subject} was not found in this cluster."
-    if question.measure is Measure.BYTES and rates.at:
+    if isinstance(query.subject, int) and snapshot.broker(query.subject) is None:
+        return f"Broker {query.subject} was not found in this cluster."
+    if query.measure is Measure.BYTES and rates.at:
         return "The average record size is unknown until the logs have grown for a while."
     return "No samples yet."
 
 
 def file_stem(subject: ChartSubject, now: float) -> str:
     """Return a portable file name, without an extension, made from a chart subject and the current time."""
-    what = "cluster" if subject is None else f"broker-{subject}" if isinstance(subject, int) else subject
+    label = "cluster" if subject is None else f"broker-{subject}" if isinstance(subject, int) else subject
     plain = "".join(
-        letter if (letter.isascii() and letter.isalnum()) or letter in "._-" else "_" for letter in what
+        character if (character.isascii() and character.isalnum()) or character in "._-" else "_"
+        for character in label
     )
     return f"ktui-{plain[:80]}-{datetime.fromtimestamp(now, UTC):%Y%m%dT%H%M%SZ}"

@@ -12,34 +12,34 @@ from ktui.widgets.text.cells import Tone
 
 LOOKED_AT: Final = 100
 """The number of most recent event groups that are considered."""
-_MOVES_TRAFFIC: Final = AWAY | BACK | {Kind.CONTROLLER_MOVED}
+_AFFECTS_TRAFFIC: Final = AWAY | BACK | {Kind.CONTROLLER_MOVED}
 
 
 def happenings(timeline: TimelineView, since: float = 0.0) -> tuple[Happening, ...]:
     """Return chart markers for broker departures and returns, controller changes and problems, oldest first."""
     return tuple(
-        Happening(story.started_at, _words(story), _tone(story))
+        Happening(story.started_at, _marker_label(story), _marker_tone(story))
         for story in timeline.stories[-LOOKED_AT:]
-        if story.started_at >= since and _is_mark(story)
+        if story.started_at >= since and _needs_marker(story)
     )
 
 
-def _is_mark(story: Story) -> bool:
+def _needs_marker(story: Story) -> bool:
     """Return whether an event group gets a chart marker. A group with no known cause needs to be critical or
     affect traffic.
     """
-    if not _MOVES_TRAFFIC.isdisjoint(story.counts):
+    if not _AFFECTS_TRAFFIC.isdisjoint(story.counts):
         return True
     tone = story_tone(story)
     return tone is Tone.BAD or (tone is Tone.WARN and story.head is not None)
 
 
-def _tone(story: Story) -> Tone:
+def _marker_tone(story: Story) -> Tone:
     """Return the marker's tone, muting normal and resolved events so that they do not outshine the curve."""
     tone = story_tone(story)
     return Tone.MUTED if tone is Tone.NORMAL else tone
 
 
-def _words(story: Story) -> str:
+def _marker_label(story: Story) -> str:
     """Return the event group's title, leaving out the epochs of a controller change."""
     return title(story).partition("  ")[0] if Kind.CONTROLLER_MOVED in story.counts else title(story)

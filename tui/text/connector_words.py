@@ -12,14 +12,14 @@ from ktui.tui.text.formats import counted, ids
 from ktui.tui.text.sanitise import safe
 
 NO_CAUSE: Final = "the worker reported no cause"
-_NAMED: Final = 5
+_MAX_LISTED_TASKS: Final = 5
 """The number of tasks above which a count is shown instead of their IDs."""
-_LOOKED_AT: Final = 1_000
+_MAX_SCANNED_ENTRIES: Final = 1_000
 
 
 def tasks_text(numbers: Sequence[int]) -> str:
     """Format task IDs as `task 2`, `tasks 1, 3` or `40 tasks`."""
-    if len(numbers) > _NAMED:
+    if len(numbers) > _MAX_LISTED_TASKS:
         return counted(len(numbers), "task")
     return f"task{'s' if len(numbers) > 1 else ''} {ids(numbers)}"
 
@@ -34,7 +34,7 @@ def about(entry: Entry, tasks: Sequence[int] = ()) -> str:
 def what_became(entry: Entry) -> str:
     """Describe the new state of the entry's connector or tasks, such as `running again` or `failed: <cause>`."""
     if entry.after == FAILED:
-        return f"failed: {_cause(entry)}"
+        return f"failed: {_failure_cause(entry)}"
     if entry.after is None:
         return "removed"
     return "running again" if entry.after == RUNNING else safe(str(entry.after).lower())
@@ -44,28 +44,30 @@ def story_title(story: Story, head: Entry) -> str:
     """Return the title for a group of connector failures, such as `task 2 of orders-to-s3 failed` or `12
     connectors failed`.
     """
-    names = _names(story)
+    names = _connector_names(story)
     if len(names) > 1:
         return f"{counted(len(names), 'connector')} failed"
-    return f"{about(head, [task for part in _parts(story) if part.after == FAILED for task in part.tasks])} failed"
+    return f"{about(head, [task for part in _leading_entries(story) if part.after == FAILED for task in part.tasks])} failed"
 
 
 def story_rest(story: Story, head: Entry) -> str:
     """Return the cause if one connector failed, or the connectors' names if several did."""
-    names = _names(story)
-    return _cause(head) if len(names) < 2 else ", ".join(map(safe, names))
+    names = _connector_names(story)
+    return _failure_cause(head) if len(names) < 2 else ", ".join(map(safe, names))
 
 
-def _cause(entry: Entry) -> str:
+def _failure_cause(entry: Entry) -> str:
     """Return the entry's failure cause, or a placeholder if the worker reported none."""
     return safe(entry.detail or NO_CAUSE)
 
 
-def _names(story: Story) -> Sequence[str]:
+def _connector_names(story: Story) -> Sequence[str]:
     """Return the distinct connector names in an event group."""
-    return list(dict.fromkeys(part.connector for part in _parts(story) if part.connector is not None))
+    return list(
+        dict.fromkeys(part.connector for part in _leading_entries(story) if part.connector is not None)
+    )
 
 
-def _parts(story: Story) -> Iterator[Entry]:
+def _leading_entries(story: Story) -> Iterator[Entry]:
     """Yield the individual entries among the first parts of an event group, up to a limit."""
-    return (part for part in story.parts[:_LOOKED_AT] if isinstance(part, Entry))
+    return (part for part in story.parts[:_MAX_SCANNED_ENTRIES] if isinstance(part, Entry))

@@ -33,7 +33,7 @@ NAMED: Final = 3
 LOOKED_AT: Final = 100
 _SOURCES: Final = {"poll": "broker metadata", "zookeeper": "ZooKeeper"}
 
-_OF_BROKERS: Final = {
+_BROKER_VERBS: Final = {
     Kind.BROKER_JOINED: "joined",
     Kind.BROKER_LEFT: "left",
     Kind.BROKER_RESTARTED: "restarted",
@@ -41,7 +41,7 @@ _OF_BROKERS: Final = {
     Kind.BROKER_UNFENCED: "unfenced",
     Kind.BROKER_SHUTTING_DOWN: "shutting down",
 }
-_COUNTED: Final = {
+_COUNT_LABELS: Final = {
     Kind.UNCLEAN_ELECTION: ("UNCLEAN election", "UNCLEAN elections"),
     Kind.POSSIBLY_UNCLEAN_ELECTION: ("possibly unclean election", "possibly unclean elections"),
     Kind.LEADER_LOST: ("leader lost", "leaders lost"),
@@ -59,12 +59,12 @@ _COUNTED: Final = {
     Kind.FEATURE_CHANGED: ("feature changed", "features changed"),
 }
 """The singular and plural label of each counted event kind, most severe first."""
-_LEADER_WORDS: Final = {
+_LEADER_LABELS: Final = {
     Kind.UNCLEAN_ELECTION: "UNCLEAN leader",
     Kind.POSSIBLY_UNCLEAN_ELECTION: "possibly unclean leader",
 }
-_BAD: Final = {Kind.UNCLEAN_ELECTION, Kind.LEADER_LOST, Kind.QUORUM_LOST, Kind.CONNECTOR_FAILED}
-_WARN: Final = {
+_CRITICAL_KINDS: Final = {Kind.UNCLEAN_ELECTION, Kind.LEADER_LOST, Kind.QUORUM_LOST, Kind.CONNECTOR_FAILED}
+_WARNING_KINDS: Final = {
     Kind.BROKER_LEFT, Kind.BROKER_FENCED, Kind.ISR_SHRANK, Kind.SOURCE_STALE, Kind.GAP,
     Kind.POSSIBLY_UNCLEAN_ELECTION,
 }  # fmt: skip
@@ -72,7 +72,7 @@ _WARN: Final = {
 
 def entry_tone(kind: Kind) -> Tone:
     """Return the tone that shows the severity of an event kind."""
-    return Tone.BAD if kind in _BAD else Tone.WARN if kind in _WARN else Tone.NORMAL
+    return Tone.BAD if kind in _CRITICAL_KINDS else Tone.WARN if kind in _WARNING_KINDS else Tone.NORMAL
 
 
 def story_tone(story: Story) -> Tone:
@@ -101,93 +101,97 @@ def subject(entry: Entry) -> str:
 def what_happened(entry: Entry) -> str:
     """Describe the event in a timeline entry, without naming its subject."""
     kind, detail = entry.kind, safe(entry.detail or "")
-    if kind in _OF_BROKERS:
-        return _with(_OF_BROKERS[kind], detail)
+    if kind in _BROKER_VERBS:
+        return _append_detail(_BROKER_VERBS[kind], detail)
     if kind in OF_LEADERS:
-        word = _LEADER_WORDS.get(kind, "leader")
-        return _with(f"{word} {_change(entry)}", detail)
+        label = _LEADER_LABELS.get(kind, "leader")
+        return _append_detail(f"{label} {_format_transition(entry)}", detail)
     if kind in OF_ISR:
-        return f"ISR {_change(entry)}"
+        return f"ISR {_format_transition(entry)}"
     if kind in OF_MOVES:
-        return _move(entry)
+        return _describe_reassignment(entry)
     if kind in OF_CONNECTORS:
         return connector_words.what_became(entry)
     if kind in OF_TOPICS:
-        words = {Kind.TOPIC_CREATED: "topic created", Kind.TOPIC_DELETED: "topic deleted"}
-        return f"partitions {_change(entry)}" if kind not in words else _with(words[kind], detail)
-    return _what_else_happened(entry, detail)
+        labels = {Kind.TOPIC_CREATED: "topic created", Kind.TOPIC_DELETED: "topic deleted"}
+        return (
+            f"partitions {_format_transition(entry)}"
+            if kind not in labels
+            else _append_detail(labels[kind], detail)
+        )
+    return _describe_other_event(entry, detail)
 
 
-def _move(entry: Entry) -> str:
+def _describe_reassignment(entry: Entry) -> str:
     """Describe the start or end of a reassignment. Polling may detect one before its target replicas are known."""
     is_start, is_same = entry.kind is Kind.REASSIGNMENT_STARTED, entry.before == entry.after
     if is_same:
         return (
             "reassignment started"
             if is_start
-            else f"reassignment ended, replicas remain {_text(entry.after)}"
+            else f"reassignment ended, replicas remain {_format_value(entry.after)}"
         )
-    return f"{'reassigning' if is_start else 'reassigned'} {_change(entry)}"
+    return f"{'reassigning' if is_start else 'reassigned'} {_format_transition(entry)}"
 
 
-def _what_else_happened(entry: Entry, detail: str) -> str:
+def _describe_other_event(entry: Entry, detail: str) -> str:
     """Describe a controller, quorum, topic recreation, config, ACL, feature, data source or gap event."""
     match entry.kind:
         case Kind.CONTROLLER_MOVED:
-            return _with(f"controller {_change(entry)}", detail)
+            return _append_detail(f"controller {_format_transition(entry)}", detail)
         case Kind.QUORUM_LOST:
-            return f"quorum lost, last led by {_text(entry.before)}"
+            return f"quorum lost, last led by {_format_value(entry.before)}"
         case Kind.QUORUM_REGAINED:
-            return _with(f"quorum regained, led by {_text(entry.after)}", detail)
+            return _append_detail(f"quorum regained, led by {_format_value(entry.after)}", detail)
         case Kind.TOPIC_RECREATED:
-            return f"topic recreated, ID {_change(entry)}"
+            return f"topic recreated, ID {_format_transition(entry)}"
         case Kind.CONFIG_CHANGED:
-            return f"{detail} {_setting(entry)}"
+            return f"{detail} {_describe_config_change(entry)}"
         case Kind.ACL_CHANGED:
-            return f"ACL {'added' if entry.after is not None else 'removed'}: {_text(entry.after or entry.before)}"
+            return f"ACL {'added' if entry.after is not None else 'removed'}: {_format_value(entry.after or entry.before)}"
         case Kind.FEATURE_CHANGED:
-            return f"feature {detail} {_change(entry)}"
+            return f"feature {detail} {_format_transition(entry)}"
         case Kind.SOURCE_STALE:
-            return _stale(detail)
+            return _describe_stale_source(detail)
         case Kind.SOURCE_RESUMED:
             return f"{_SOURCES.get(detail, detail)} is responding again"
         case _:
             return f"history incomplete: {detail}"
 
 
-def _stale(detail: str) -> str:
+def _describe_stale_source(detail: str) -> str:
     """Turn a `source: reason` detail into a message that the source is stale, without repeating the source's name."""
     source, _, reason = detail.partition(": ")
-    words = reason.partition("; ")[0]
-    if words.lower().startswith((f"{source} ", "no broker ")):
-        return words
-    return f"{_SOURCES.get(source, source)} is not updating{': ' if words else ''}{words}"
+    cause = reason.partition("; ")[0]
+    if cause.lower().startswith((f"{source} ", "no broker ")):
+        return cause
+    return f"{_SOURCES.get(source, source)} is not updating{': ' if cause else ''}{cause}"
 
 
-def _with(words: str, detail: str) -> str:
+def _append_detail(text: str, detail: str) -> str:
     """Append the detail to the text, if there is one."""
-    return f"{words}  {detail}" if detail else words
+    return f"{text}  {detail}" if detail else text
 
 
-def _change(entry: Entry) -> str:
+def _format_transition(entry: Entry) -> str:
     """Format an entry's old and new values as `before → after`."""
-    before = _text(entry.before) if entry.before is not None else None
+    before = _format_value(entry.before) if entry.before is not None else None
     if before is None and entry.kind not in OF_LEADERS:
-        return f"→ {_text(entry.after)}"
-    return f"{before or 'none'} → {_text(entry.after)}"
+        return f"→ {_format_value(entry.after)}"
+    return f"{before or 'none'} → {_format_value(entry.after)}"
 
 
-def _setting(entry: Entry) -> str:
+def _describe_config_change(entry: Entry) -> str:
     """Describe a config change as `= old → new` with readable units, or as `override removed`."""
     if entry.after is None:
         return "override removed"
-    texts = [_text(value) for value in (entry.before, entry.after) if value is not None]
-    words = [in_words(entry.detail or "", text) or text for text in texts]
+    texts = [_format_value(value) for value in (entry.before, entry.after) if value is not None]
+    readable = [in_words(entry.detail or "", text) or text for text in texts]
     # Sizes are rounded, so two different values may look the same.
-    return f"= {' → '.join(words if len(set(words)) == len(words) else texts)}"
+    return f"= {' → '.join(readable if len(set(readable)) == len(readable) else texts)}"
 
 
-def _text(value: Value) -> str:
+def _format_value(value: Value) -> str:
     """Format an entry's old or new value, which may be a list of broker IDs or None."""
     if value is None:
         return "none"
@@ -209,31 +213,33 @@ def title(story: Story) -> str:
     head = story.head
     if head is None:
         if story.size == 1 and not story.dropped:
-            return _single(story.entry(0))
-        return ", ".join(_counts(story.counts)) or "changes"
-    if head.kind in _OF_BROKERS:
-        return f"broker {head.broker} {_broker_word(story, head)}"
+            return _format_entry(story.entry(0))
+        return ", ".join(_count_phrases(story.counts)) or "changes"
+    if head.kind in _BROKER_VERBS:
+        return f"broker {head.broker} {_broker_verb(story, head)}"
     if head.kind is Kind.REASSIGNMENT_STARTED:
-        return _moves(story, head)
+        return _reassignment_title(story, head)
     if head.kind in UNCLEAN:
-        return ", ".join(words for kind, words in counted_changes(story.counts) if kind in UNCLEAN)
+        return ", ".join(text for kind, text in counted_changes(story.counts) if kind in UNCLEAN)
     if head.kind is Kind.CONNECTOR_FAILED:
         return connector_words.story_title(story, head)
-    return _single(head)
+    return _format_entry(head)
 
 
-def _moves(story: Story, head: Entry) -> str:
+def _reassignment_title(story: Story, head: Entry) -> str:
     """Return the title for a group of reassignments, such as `19 partitions reassigned from broker 2`."""
     count = story.counts[Kind.REASSIGNMENT_STARTED]
-    what = subject(head) if count == 1 else f"{count:,} partitions"
+    label = subject(head) if count == 1 else f"{count:,} partitions"
     entries = map(story.entry, range(min(story.size, LOOKED_AT)))
-    left = [gone for entry in entries if entry.kind in OF_MOVES and (gone := _left(entry))]
-    common = frozenset.intersection(*left) if left else frozenset()
-    off = f" from broker {min(common)}" if len(common) == 1 else ""
-    return f"{what} {'being ' if story.is_open else ''}reassigned{off}"
+    removed_sets = [
+        removed for entry in entries if entry.kind in OF_MOVES and (removed := _removed_replicas(entry))
+    ]
+    common = frozenset.intersection(*removed_sets) if removed_sets else frozenset()
+    source = f" from broker {min(common)}" if len(common) == 1 else ""
+    return f"{label} {'being ' if story.is_open else ''}reassigned{source}"
 
 
-def _left(entry: Entry) -> frozenset[int]:
+def _removed_replicas(entry: Entry) -> frozenset[int]:
     """Return the brokers that a reassignment removes from the partition."""
     before, after = entry.before, entry.after
     if not isinstance(before, tuple) or not isinstance(after, tuple):
@@ -241,35 +247,35 @@ def _left(entry: Entry) -> frozenset[int]:
     return frozenset(before) - frozenset(after)
 
 
-def _single(entry: Entry) -> str:
+def _format_entry(entry: Entry) -> str:
     """Format one entry as its subject followed by what happened."""
-    about = subject(entry)
-    return f"{about}  {what_happened(entry)}" if about else what_happened(entry)
+    name = subject(entry)
+    return f"{name}  {what_happened(entry)}" if name else what_happened(entry)
 
 
-def _broker_word(story: Story, head: Entry) -> str:
+def _broker_verb(story: Story, head: Entry) -> str:
     """Return the verb that sums up a broker's event group, such as `restarted` for a shutdown followed by a return."""
     back = story.back
     was_planned = head.kind is Kind.BROKER_SHUTTING_DOWN
     if was_planned and back is not None:
-        return _OF_BROKERS[Kind.BROKER_RESTARTED]
+        return _BROKER_VERBS[Kind.BROKER_RESTARTED]
     if head.kind is Kind.BROKER_FENCED and Kind.BROKER_RESTARTED in story.counts:
-        return _OF_BROKERS[Kind.BROKER_RESTARTED]
+        return _BROKER_VERBS[Kind.BROKER_RESTARTED]
     if head.kind is Kind.BROKER_FENCED and Kind.BROKER_LEFT in story.counts:
-        return _OF_BROKERS[Kind.BROKER_LEFT]
-    return _OF_BROKERS[head.kind]
+        return _BROKER_VERBS[Kind.BROKER_LEFT]
+    return _BROKER_VERBS[head.kind]
 
 
 def counted_changes(counts: Mapping[Kind, int]) -> Iterator[tuple[Kind, str]]:
     """Yield each event kind with its count as text, such as `12 leaders moved`, most severe first."""
-    for kind, (one, many) in _COUNTED.items():
+    for kind, (singular, plural) in _COUNT_LABELS.items():
         if counts.get(kind):
-            yield kind, counted(counts[kind], one, many)
+            yield kind, counted(counts[kind], singular, plural)
 
 
-def _counts(counts: Mapping[Kind, int]) -> Iterator[str]:
+def _count_phrases(counts: Mapping[Kind, int]) -> Iterator[str]:
     """Yield the event counts as phrases such as `12 leaders moved`, most severe first."""
-    return (words for _, words in counted_changes(counts))
+    return (text for _, text in counted_changes(counts))
 
 
 def consequences(story: Story) -> str:
@@ -277,30 +283,32 @@ def consequences(story: Story) -> str:
     if story.head is None:
         if story.size == 1 and not story.dropped:
             return ""
-        return f"({names})" if (names := _named(story)) else ""
+        return f"({names})" if (names := _list_topics(story)) else ""
     if story.head.kind is Kind.CONNECTOR_FAILED:
         return connector_words.story_rest(story, story.head)
     if story.head.kind in UNCLEAN:
-        return f"possible data loss in {_named(story)}"
+        return f"possible data loss in {_list_topics(story)}"
     counts = dict(story.counts)
     if story.back is not None and not story.dropped:
-        counts[Kind.LEADER_MOVED] = _moved_away(story, story.back.at) or counts.get(Kind.LEADER_MOVED, 0)
-    if story.head.kind in _OF_BROKERS and counts.get(Kind.ISR_SHRANK):
+        counts[Kind.LEADER_MOVED] = _leader_moves_before_return(story, story.back.at) or counts.get(
+            Kind.LEADER_MOVED, 0
+        )
+    if story.head.kind in _BROKER_VERBS and counts.get(Kind.ISR_SHRANK):
         counts.pop(Kind.ISR_EXPANDED, None)
     if story.head.kind is Kind.REASSIGNMENT_STARTED:
         counts.pop(Kind.REASSIGNMENT_STARTED, None)
         counts.pop(Kind.REASSIGNMENT_FINISHED, None)
     if story.head.kind is Kind.CONTROLLER_MOVED:
         counts.pop(Kind.CONTROLLER_MOVED, None)
-    return ", ".join(_counts(counts))
+    return ", ".join(_count_phrases(counts))
 
 
-def _moved_away(story: Story, returned_at: float) -> int:
+def _leader_moves_before_return(story: Story, returned_at: float) -> int:
     """Count the leader moves before the broker returned, so that a leader that moved back is not counted twice."""
     return sum(part.counts.get(Kind.LEADER_MOVED, 0) for part in story.parts if part.at < returned_at)
 
 
-def _named(story: Story) -> str:
+def _list_topics(story: Story) -> str:
     """List the first few topics of an event group, such as `orders, payments`, with an ellipsis if there are more."""
     names: dict[str, None] = {}
     for part in story.parts[:LOOKED_AT]:
@@ -317,16 +325,16 @@ def outcome(story: Story, now: float | None = None) -> str:
     Without `now`, an open group is just `ongoing`.
     """
     if story.healed_at is not None:
-        took = story.healed_at - story.started_at
+        duration = story.healed_at - story.started_at
         if story.head is not None and story.head.kind is Kind.REASSIGNMENT_STARTED:
-            return f"done after {age(took)}"
-        is_of_connectors = story.head is not None and story.head.kind is Kind.CONNECTOR_FAILED
-        has_hurt = story.size + story.dropped > 2 or story.back is not None or is_of_connectors
+            return f"done after {age(duration)}"
+        is_connector_failure = story.head is not None and story.head.kind is Kind.CONNECTOR_FAILED
+        had_impact = story.size + story.dropped > 2 or story.back is not None or is_connector_failure
         if story.head is not None and story.head.kind in BACK:
-            return "resolved" if has_hurt else ""  # The broker's departure was not observed.
-        if story.back is not None and took < 1:
+            return "resolved" if had_impact else ""  # The broker's departure was not observed.
+        if story.back is not None and duration < 1:
             return ""  # The departure and return were observed together, before any replica reflected them.
-        return f"resolved after {_seconds(took)}" if has_hurt else ""
+        return f"resolved after {_format_duration(duration)}" if had_impact else ""
     if not story.is_open:
         return ""
     return "ongoing" if now is None else f"ongoing for {age(now - story.started_at)}"
@@ -335,14 +343,14 @@ def outcome(story: Story, now: float | None = None) -> str:
 def short_outcome(story: Story, now: float) -> str:
     """Describe how an event group ended in a compact form, such as `resolved 41s` or `ongoing 3m`."""
     if story.healed_at is not None:
-        if (told := outcome(story)) in ("", "resolved"):
-            return told
+        if (text := outcome(story)) in ("", "resolved"):
+            return text
         word = "done" if story.head and story.head.kind is Kind.REASSIGNMENT_STARTED else "resolved"
         return f"{word} {age(story.healed_at - story.started_at)}"
     return f"ongoing {age(now - story.started_at)}" if story.is_open else ""
 
 
-def _seconds(seconds: float) -> str:
+def _format_duration(seconds: float) -> str:
     """Format a duration in seconds, with tenths below 10 s and in larger units from 100 s."""
     return f"{seconds:.1f}s" if seconds < 10 else f"{int(seconds)}s" if seconds < 100 else age(seconds)
 

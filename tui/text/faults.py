@@ -23,15 +23,15 @@ def fault_lines(faults: Iterable[Fault], now: float, limit: int = SHOWN) -> tupl
     """
     ordered = sorted(faults, key=lambda fault: (not fault.blocks, fault.what != CLUSTER_MISMATCH))
     shown = ordered if len(ordered) <= limit else ordered[: limit - 1]
-    lines = [_line(fault, now) for fault in shown]
-    left = len(ordered) - len(shown)
-    if left:
-        all_shown = Run("   press 5 to see all", Tone.MUTED) if limit == SHOWN else Run("")
-        lines.append((Run(f"▲ {left} more could not be read", Tone.WARN), all_shown))
+    lines = [_format_failure(fault, now) for fault in shown]
+    omitted = len(ordered) - len(shown)
+    if omitted:
+        hint = Run("   press 5 to see all", Tone.MUTED) if limit == SHOWN else Run("")
+        lines.append((Run(f"▲ {omitted} more could not be read", Tone.WARN), hint))
     return tuple(lines)
 
 
-def _line(fault: Fault, now: float) -> Line:
+def _format_failure(fault: Fault, now: float) -> Line:
     """Format one read failure with its location, reason and age."""
     where = f", {safe(fault.where)}" if fault.where else ""
     reason = f": {safe(fault.reason)}"
@@ -41,5 +41,5 @@ def _line(fault: Fault, now: float) -> Line:
 
 def mark_for(snapshot: ClusterSnapshot, what: str, where: str | None = None) -> str:
     """Return the placeholder for a missing value: `denied` if a permission is missing, and `?` otherwise."""
-    concerned = (fault for fault in snapshot.faults if fault.what == what and where in (None, fault.where))
-    return NO_RIGHT if any(is_missing_right(fault.reason) for fault in concerned) else UNKNOWN
+    relevant = (fault for fault in snapshot.faults if fault.what == what and where in (None, fault.where))
+    return NO_RIGHT if any(is_missing_right(fault.reason) for fault in relevant) else UNKNOWN

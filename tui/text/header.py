@@ -53,15 +53,15 @@ def segments(snapshot: ClusterSnapshot, around: Surroundings) -> tuple[StatusSeg
     if around.environment:
         parts.append(StatusSegment((_badge(around.environment, around),), rank=3))
     parts.append(StatusSegment((around.verdict.run,)))
-    lock = _lock(around)
+    lock = _lock_indicator(around)
     if lock is not None:
         parts.append(StatusSegment((lock,), rank=2, grow_right=True))
     if snapshot.brokers_loaded or snapshot.is_loaded:
-        parts.append(StatusSegment(_brokers(snapshot), grow_right=True))
+        parts.append(StatusSegment(_broker_count(snapshot), grow_right=True))
     if snapshot.knows_topics:
         topics, partitions = len(snapshot.topics), snapshot.topics.partition_count
-        parts.append(StatusSegment(_muted(counted(topics, "topic")), rank=5, grow_right=True))
-        parts.append(StatusSegment(_muted(counted(partitions, "partition")), rank=6, grow_right=True))
+        parts.append(StatusSegment(_muted_line(counted(topics, "topic")), rank=5, grow_right=True))
+        parts.append(StatusSegment(_muted_line(counted(partitions, "partition")), rank=6, grow_right=True))
     if around.rates is not EMPTY_VIEW and not snapshot.sees_no_topic:
         total = f"{rate(written(around.rates).by_applications)} msg/s"
         parts.append(StatusSegment((Run(total, Tone.TITLE),), rank=4, grow_right=True))
@@ -72,7 +72,7 @@ def segments(snapshot: ClusterSnapshot, around: Surroundings) -> tuple[StatusSeg
     return tuple(parts)
 
 
-def _muted(text: str) -> Line:
+def _muted_line(text: str) -> Line:
     return (Run(text, Tone.MUTED),)
 
 
@@ -94,27 +94,27 @@ def silence(heard_s: float | None, period_s: float) -> float | None:
     return heard_s if heard_s is not None and heard_s >= max(5.0, 4 * period_s) else None
 
 
-def _lock(around: Surroundings) -> Run | None:
+def _lock_indicator(context: Surroundings) -> Run | None:
     """Return the `read-only`, `locked` or `UNLOCKED` indicator, or None if changes are unrestricted."""
-    if around.is_read_only:
+    if context.is_read_only:
         return Run("read-only", Tone.ACCENT)
-    if around.is_locked:
+    if context.is_locked:
         return Run("locked", Tone.ACCENT)
-    return None if around.unlocked_s is None else Run(f"UNLOCKED {age(around.unlocked_s)}", Tone.WARN)
+    return None if context.unlocked_s is None else Run(f"UNLOCKED {age(context.unlocked_s)}", Tone.WARN)
 
 
-def _badge(text: str, around: Surroundings) -> Run:
+def _badge(text: str, context: Surroundings) -> Run:
     """Style the cluster's name or environment, on a coloured background if it has a colour or is production."""
-    color = around.color or (PRODUCTION_COLOR if is_production(around.environment) else None)
+    color = context.color or (PRODUCTION_COLOR if is_production(context.environment) else None)
     if color is not None:
         return Run(f" {safe(text)} ", BADGES[color])
-    return Run(safe(text), Tone.ACCENT if around.environment else Tone.TITLE)
+    return Run(safe(text), Tone.ACCENT if context.environment else Tone.TITLE)
 
 
-def _brokers(snapshot: ClusterSnapshot) -> Line:
+def _broker_count(snapshot: ClusterSnapshot) -> Line:
     """Format the number of live and known brokers, such as `2/3 brokers`, highlighted if any are down or unknown."""
     if not snapshot.brokers_loaded:
-        return _muted(f"{UNKNOWN} brokers")
+        return _muted_line(f"{UNKNOWN} brokers")
     known = len(snapshot.brokers)
     if snapshot.is_unanswered or snapshot.listener_fault:
         return (Run(f"{UNKNOWN}/{known} brokers", Tone.BAD),)

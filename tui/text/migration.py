@@ -37,27 +37,31 @@ def copied_words(snapshot: ClusterSnapshot, now: float) -> tuple[str, Tone]:
     migration, quorum = snapshot.migration, snapshot.quorum
     if migration is None or migration.copied_offset is None:
         return "nothing has been copied to ZooKeeper yet", Tone.WARN
-    words = [f"ZooKeeper is at offset {number(migration.copied_offset)}"]
+    parts = [f"ZooKeeper is at offset {number(migration.copied_offset)}"]
     last = None if quorum is None else quorum.high_watermark - 1
     behind = 0 if last is None else max(0, last - migration.copied_offset)
     if last is not None:
-        words[0] += f" of {number(last)}"
+        parts[0] += f" of {number(last)}"
     if migration.copied_at is None:
-        return ", ".join(words), Tone.NORMAL
+        return ", ".join(parts), Tone.NORMAL
     copy_age_s = now - migration.copied_at
     if copy_age_s < -KEEPS_UP_S:
-        return ", ".join([*words, "age unknown: the controller's clock is ahead"]), Tone.WARN
+        return ", ".join([*parts, "age unknown: the controller's clock is ahead"]), Tone.WARN
     is_old = copy_age_s > KEEPS_UP_S
     if last is not None:
-        words.append(f"{counted(behind, 'record')} behind" if is_old else "keeping up")
-    words.append(f"written {age(copy_age_s)} ago")
-    return ", ".join(words), Tone.WARN if is_old else Tone.NORMAL
+        parts.append(f"{counted(behind, 'record')} behind" if is_old else "keeping up")
+    parts.append(f"written {age(copy_age_s)} ago")
+    return ", ".join(parts), Tone.WARN if is_old else Tone.NORMAL
 
 
 def sides_words(snapshot: ClusterSnapshot, migration: Migration) -> str:
     """List the brokers by mode, as in `1, 2 in ZooKeeper mode; 3 in KRaft mode`."""
-    old = set(migration.zookeeper_brokers)
-    new = [b.id for b in snapshot.brokers if b.state is BrokerState.UP and b.id not in old]
-    sides = [f"{ids(sorted(old))} in ZooKeeper mode"] if old else []
-    sides += [f"{ids(new)} in KRaft mode"] if new else []
-    return "; ".join(sides) or "no broker is up"
+    zookeeper_brokers = set(migration.zookeeper_brokers)
+    kraft_brokers = [
+        broker.id
+        for broker in snapshot.brokers
+        if broker.state is BrokerState.UP and broker.id not in zookeeper_brokers
+    ]
+    parts = [f"{ids(sorted(zookeeper_brokers))} in ZooKeeper mode"] if zookeeper_brokers else []
+    parts += [f"{ids(kraft_brokers)} in KRaft mode"] if kraft_brokers else []
+    return "; ".join(parts) or "no broker is up"

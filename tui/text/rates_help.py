@@ -29,9 +29,9 @@ _WIDTH: Final = 74
 def rates_lines(rates: RatesView) -> Iterator[Line]:
     """Yield the wrapped lines of the help page's Throughput section."""
     yield (Run("Throughput", Tone.TITLE),)
-    for sentence in (*WORDS, *_now(rates)):
-        for piece in wrap_line(line(sentence), _WIDTH):
-            yield (Run("  "), *piece)
+    for paragraph in (*WORDS, *_current_status_notes(rates)):
+        for wrapped in wrap_line(line(paragraph), _WIDTH):
+            yield (Run("  "), *wrapped)
 
 
 def left_out_words(rates: RatesView) -> str | None:
@@ -42,14 +42,14 @@ def left_out_words(rates: RatesView) -> str | None:
     return f"no history for {left_out}: at most {number(MOST_PARTITIONS)} can be charted or marked"
 
 
-def _now(rates: RatesView) -> Iterator[str]:
+def _current_status_notes(rates: RatesView) -> Iterator[str]:
     """Yield notes about the current polling interval, history limits and ktui's own traffic."""
     if rates.active_period_s > 1:
         yield f"Because many topics are active, each is polled every {rates.active_period_s:g}s."
     if rates.shortened:
         yield safe(rates.shortened)
-    if words := left_out_words(rates):
-        yield f"{words[0].upper()}{words[1:]}."
+    if warning := left_out_words(rates):
+        yield f"{warning[0].upper()}{warning[1:]}."
     if rates.own is not None:
-        asked, moved = rate(rates.own.requests_per_s), size(round(rates.own.bytes_per_s))
-        yield f"ktui's own traffic before this page opened: {asked} requests/s, {moved} bytes/s in and out."
+        requests, traffic = rate(rates.own.requests_per_s), size(round(rates.own.bytes_per_s))
+        yield f"ktui's own traffic before this page opened: {requests} requests/s, {traffic} bytes/s in and out."

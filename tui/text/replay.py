@@ -13,7 +13,7 @@ from ktui.adapters.typed.moments import ADVICE, NotAMoment, read_moment
 from ktui.tui.text.times import Times
 from ktui.widgets.text.cells import Line, Run, Tone
 
-_NEAR_S: Final = 1.0
+_TOLERANCE_S: Final = 1.0
 MEANT: Final = "14:02, 14:02:11, -5m, +30s, 50%, start, end or 2026-11-24T14:02:11"
 
 
@@ -21,16 +21,16 @@ def replay_line(playing: Playing, at: float, times: Times) -> Line:
     """Return the replay indicator, such as `REPLAY 14:02:11`, plus the speed if it is not 1x or the state if
     not playing.
     """
-    how = ""
+    suffix = ""
     if playing.is_searching:
-        how = " SEEKING"
+        suffix = " SEEKING"
     elif playing.is_at_end:
-        how = " END"
+        suffix = " END"
     elif not playing.is_running:
-        how = " PAUSED"
+        suffix = " PAUSED"
     elif playing.speed != 1:
-        how = f" {playing.speed:g}x"
-    return (Run(f"REPLAY {times.clock(at)}{how}", Tone.ACCENT if playing.is_running else Tone.WARN),)
+        suffix = f" {playing.speed:g}x"
+    return (Run(f"REPLAY {times.clock(at)}{suffix}", Tone.ACCENT if playing.is_running else Tone.WARN),)
 
 
 def moment_of(text: str, playing: Playing, times: Times) -> float:
@@ -50,8 +50,8 @@ def moment_of(text: str, playing: Playing, times: Times) -> float:
         if re.fullmatch(r"\+ ?\d.*", typed):
             return playing.at + duration_ms(typed[1:]) / 1000
         if re.match(r"\d\d?:", word):
-            return _time_of_day(typed, playing, times)
-        return _read(typed, playing, times)
+            return _resolve_time_of_day(typed, playing, times)
+        return _parse_timestamp(typed, playing, times)
     except ValueError as error:
         advice = error.advice if isinstance(error, NotAMoment) else str(error)
         if advice == ADVICE:
@@ -59,30 +59,30 @@ def moment_of(text: str, playing: Playing, times: Times) -> float:
         raise ValueError(f"{text!r} is not a valid time: {advice}") from None
 
 
-def _read(text: str, playing: Playing, times: Times) -> float:
+def _parse_timestamp(text: str, playing: Playing, times: Times) -> float:
     """Parse a time into seconds since the epoch, treating the replay position as the current time."""
     return read_moment(text, round(playing.at * 1000), times.shown_zone) / 1000
 
 
-def _time_of_day(text: str, playing: Playing, times: Times) -> float:
+def _resolve_time_of_day(text: str, playing: Playing, times: Times) -> float:
     """Return the timestamp of a clock time on the displayed day, or on the nearest day that puts it within the
     recording.
     """
-    here = Times(is_utc=True) if text.lower().endswith(("z", "utc")) else times
-    today = here.moment(playing.at).date()
-    first = _read(f"{today} {text}", playing, times)
+    clock = Times(is_utc=True) if text.lower().endswith(("z", "utc")) else times
+    today = clock.moment(playing.at).date()
+    first = _parse_timestamp(f"{today} {text}", playing, times)
     for day in sorted(range(-7, 8), key=abs):
         with suppress(NotAMoment):  # A clock change skipped or repeated the time on that day.
-            at = _read(f"{today + timedelta(days=day)} {text}", playing, times)
-            if not beyond(at, playing, times):
-                return at
+            timestamp = _parse_timestamp(f"{today + timedelta(days=day)} {text}", playing, times)
+            if not beyond(timestamp, playing, times):
+                return timestamp
     return first
 
 
 def beyond(at: float, playing: Playing, times: Times) -> str:
     """Return a message if the timestamp is outside the recording, and "" otherwise."""
-    if at < playing.begins_at - _NEAR_S:
+    if at < playing.begins_at - _TOLERANCE_S:
         return f"{times.full(at)} is before the start of the recording ({times.full(playing.begins_at)})."
-    if at > playing.ends_at + _NEAR_S:
+    if at > playing.ends_at + _TOLERANCE_S:
         return f"{times.full(at)} is after the end of the recording ({times.full(playing.ends_at)})."
     return ""

@@ -26,10 +26,12 @@ def safe(text: str) -> str:
     """
     if _can_be_shown(text):
         return text
-    return "".join(character if _can_be_shown(character) else _visible(character) for character in text)
+    return "".join(
+        character if _can_be_shown(character) else _escape_character(character) for character in text
+    )
 
 
-def _visible(character: str) -> str:
+def _escape_character(character: str) -> str:
     """Return the hex escape sequence for a character."""
     code = ord(character)
     if code <= 0xFF:

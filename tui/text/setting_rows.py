@@ -22,7 +22,7 @@ TOPIC: Final = "topic"
 HIDDEN: Final = "***"
 EMPTY: Final = "(empty)"
 NO_LIMIT: Final = str(2**63 - 1)
-_ENDLESS: Final = frozenset({"retention.ms", "retention.bytes"})
+_UNLIMITED_AT_MINUS_ONE: Final = frozenset({"retention.ms", "retention.bytes"})
 
 SOURCE_WORDS: Final = {
     TOPIC: "this topic",
@@ -40,39 +40,39 @@ def rows(values: Iterable[ConfigValue], matches: Callable[[str], bool]) -> list[
     """Return table rows for the configs whose names match, with topic overrides first and then sorted by name."""
     shown = (value for value in values if matches(value.name))
     ordered = sorted(shown, key=lambda value: (value.source != TOPIC, value.name))
-    return [_row(value) for value in ordered]
+    return [_config_row(value) for value in ordered]
 
 
-def _row(value: ConfigValue) -> Row:
+def _config_row(value: ConfigValue) -> Row:
     """Build the row for one config, muted unless it is a topic override."""
-    is_own = value.source == TOPIC
-    tone = Tone.NORMAL if is_own else Tone.MUTED
+    is_override = value.source == TOPIC
+    tone = Tone.NORMAL if is_override else Tone.MUTED
     source = SOURCE_WORDS.get(str(value.source), str(value.source))
     cells = (
         Run(safe(value.name), tone),
         value_cell(value, tone),
-        Run(source, Tone.ACCENT if is_own else Tone.MUTED),
+        Run(source, Tone.ACCENT if is_override else Tone.MUTED),
     )
     return Row(value.name, cells)
 
 
 def value_cell(value: ConfigValue, tone: Tone) -> Line:
     """Format a config value with readable units followed by the raw value, as in `7d  604800000`."""
-    words = "" if value.is_sensitive else in_words(value.name, value.value or "")
-    if not words:
+    readable = "" if value.is_sensitive else in_words(value.name, value.value or "")
+    if not readable:
         return (Run(value_text(value), tone),)
-    return (Run(words, tone), Run(f"  {value_text(value)}", Tone.MUTED))
+    return (Run(readable, tone), Run(f"  {value_text(value)}", Tone.MUTED))
 
 
 def in_words(name: str, value: str) -> str:
     """Return a duration or size config in readable units, such as `7d` or `64 MiB`, or "" if that would add nothing."""
-    if value == NO_LIMIT or (value == "-1" and name in _ENDLESS):
+    if value == NO_LIMIT or (value == "-1" and name in _UNLIMITED_AT_MINUS_ONE):
         return "no limit"
     if not value.isdecimal() or len(value) > len(NO_LIMIT) or int(value) < 1_000:
         return ""
     if name.endswith(".ms"):
-        words = duration_ms(int(value))
-        return "" if words.endswith("ms") else words
+        duration = duration_ms(int(value))
+        return "" if duration.endswith("ms") else duration
     return size_in_words(int(value)) if name.endswith(".bytes") else ""
 
 

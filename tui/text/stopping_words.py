@@ -28,7 +28,7 @@ def with_detail(reason: Reason) -> str:
 
 def unverified_list(verdict: Verdict) -> str | None:
     """List the unverified preconditions, if any: `not verified: topic visibility, partition availability`."""
-    names = [_PRECONDITIONS[each] for each in verdict.unverified]
+    names = [_PRECONDITIONS[precondition] for precondition in verdict.unverified]
     return f"not verified: {', '.join(names)}" if names else None
 
 
@@ -57,19 +57,19 @@ def _until_in_sync(reason: Reason) -> str:
     return f" until {nodes(reason.waits_for)} {verb} back in sync{pace}"
 
 
-def _would(harm_: str) -> Callable[[Reason], str]:
+def _blocker_formatter(impact: str) -> Callable[[Reason], str]:
     """Return a formatter for messages of the form `<partitions> would <impact> until <brokers> are back in sync`."""
-    return lambda reason: f"{partitions(reason)} would {harm_}{_until_in_sync(reason)}"
+    return lambda reason: f"{partitions(reason)} would {impact}{_until_in_sync(reason)}"
 
 
-def _meanwhile(harm_: str, one: str, many: str) -> Callable[[Reason], str]:
+def _warning_formatter(impact: str, singular: str, plural: str) -> Callable[[Reason], str]:
     """Return a formatter for messages of the form `<partitions> would <impact> during the restart: <explanation>`."""
     return lambda reason: (
-        f"{partitions(reason)} would {harm_} during the restart: {one if reason.total == 1 else many}"
+        f"{partitions(reason)} would {impact} during the restart: {singular if reason.total == 1 else plural}"
     )
 
 
-def _no_majority(reason: Reason) -> str:
+def _describe_no_majority(reason: Reason) -> str:
     """Explain that there is no active controller, or that the quorum would lose its majority."""
     if reason.is_so_now:
         missing = f": start {nodes(reason.waits_for, 'controller')}" if reason.waits_for else ""
@@ -82,27 +82,27 @@ def _no_majority(reason: Reason) -> str:
     )
 
 
-def _cure(reason: Reason) -> str:
+def _describe_needed_for_recovery(reason: Reason) -> str:
     """Explain that partitions already have too few in-sync replicas and this broker may be the first to catch up."""
     verb = "has" if reason.total == 1 else "have"
     return f"{partitions(reason)} {verb} too few in-sync replicas already, and this broker may be the first to catch up"
 
 
-def _moving(reason: Reason) -> str:
+def _describe_reassignment(reason: Reason) -> str:
     """Explain that partitions are being reassigned to this broker."""
     verb = "is" if reason.total == 1 else "are"
     return f"{partitions(reason)} {verb} being reassigned to this broker: wait for the reassignment to finish"
 
 
-def _minimum_unknown(reason: Reason) -> str:
+def _describe_unknown_min_isr(reason: Reason) -> str:
     """Explain that partitions might go under min ISR because min.insync.replicas could not be read."""
     return f"{partitions(reason)} might go under min ISR: min.insync.replicas could not be read"
 
 
-def _unknown(reason: Reason) -> str:
+def _describe_missing_evidence(reason: Reason) -> str:
     """Explain which missing information prevents the stop from being verified as safe."""
     if reason.unseen is Unseen.MINIMUM and not reason.waits_for:
-        return _minimum_unknown(reason)
+        return _describe_unknown_min_isr(reason)
     if reason.unseen is Unseen.MINIMUM:
         verb = "is" if reason.total == 1 else "are"
         return f"{partitions(reason)} {verb} under-replicated, and min.insync.replicas is unknown"
@@ -134,20 +134,24 @@ _PRECONDITIONS: Final = {
     Precondition.PARTITIONS: "partition availability",
 }
 _BLOCKS: Final[Mapping[ReasonKind, Callable[[Reason], str]]] = {
-    ReasonKind.OFFLINE: _would("be offline"),
-    ReasonKind.REFUSES_WRITES: _would("be under min ISR (no acks=all writes, no new records for consumers)"),
-    ReasonKind.MAY_BE_THE_CURE: _cure,
-    ReasonKind.NO_MAJORITY: _no_majority,
+    ReasonKind.OFFLINE: _blocker_formatter("be offline"),
+    ReasonKind.REFUSES_WRITES: _blocker_formatter(
+        "be under min ISR (no acks=all writes, no new records for consumers)"
+    ),
+    ReasonKind.MAY_BE_THE_CURE: _describe_needed_for_recovery,
+    ReasonKind.NO_MAJORITY: _describe_no_majority,
     ReasonKind.NO_ZOOKEEPER: lambda reason: (
         "ZooKeeper is unreachable, so no partition would get a new leader"
     ),
-    ReasonKind.MOVING: _moving,
-    ReasonKind.UNKNOWN: _unknown,
-    ReasonKind.NO_MARGIN: _would("have fewer spare replicas than --margin requires"),
+    ReasonKind.MOVING: _describe_reassignment,
+    ReasonKind.UNKNOWN: _describe_missing_evidence,
+    ReasonKind.NO_MARGIN: _blocker_formatter("have fewer spare replicas than --margin requires"),
 }
 _WARNINGS: Final[Mapping[ReasonKind, Callable[[Reason], str]]] = {
-    ReasonKind.OFFLINE: _meanwhile("be offline", "it has no other replica", "they have no other replica"),
-    ReasonKind.REFUSES_WRITES: _meanwhile(
+    ReasonKind.OFFLINE: _warning_formatter(
+        "be offline", "it has no other replica", "they have no other replica"
+    ),
+    ReasonKind.REFUSES_WRITES: _warning_formatter(
         "be under min ISR (no acks=all writes, no new records for consumers)",
         "min.insync.replicas requires all of its replicas",
         "min.insync.replicas requires all of their replicas",
@@ -155,5 +159,5 @@ _WARNINGS: Final[Mapping[ReasonKind, Callable[[Reason], str]]] = {
     ReasonKind.NO_MAJORITY: lambda reason: (
         "no leaders could be elected during the restart: too few controllers would remain"
     ),
-    ReasonKind.UNKNOWN: _minimum_unknown,
+    ReasonKind.UNKNOWN: _describe_unknown_min_isr,
 }

@@ -44,10 +44,10 @@ class Times:
         """Format a timestamp in at most eight cells: `13:58:29` today, `Nov 12` this year, or else `2024-11`."""
         if at > LATEST_S:
             return "?"
-        moment, today = self.moment(at), self.moment(now)
-        if moment.date() == today.date():
-            return f"{moment:%H:%M:%S}"
-        return f"{moment:%b %d}" if moment.year == today.year else f"{moment:%Y-%m}"
+        when, today = self.moment(at), self.moment(now)
+        if when.date() == today.date():
+            return f"{when:%H:%M:%S}"
+        return f"{when:%b %d}" if when.year == today.year else f"{when:%Y-%m}"
 
     def clock(self, at: float) -> str:
         """Format a timestamp as `13:58:29`, followed by `Z` in UTC."""
@@ -59,10 +59,10 @@ class Times:
         """
         if at > LATEST_S:
             return "?"
-        moment, today = self.moment(at), self.moment(now)
-        if moment.date() == today.date():
-            return f"{moment:%H:%M:%S}.{moment.microsecond // 1000:03}"
-        return f"{moment:%b %d %H:%M}" if moment.year == today.year else f"{moment:%Y-%m-%d}"
+        when, today = self.moment(at), self.moment(now)
+        if when.date() == today.date():
+            return f"{when:%H:%M:%S}.{when.microsecond // 1000:03}"
+        return f"{when:%b %d %H:%M}" if when.year == today.year else f"{when:%Y-%m-%d}"
 
     def full(self, at: float) -> str:
         """Format a timestamp with its date and zone, as in `2026-11-23 13:58:29 CET`."""
