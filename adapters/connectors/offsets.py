@@ -67,7 +67,7 @@ def offsets_in(document: Any) -> tuple[SourceOffset, ...]:
 
 
 def read_offsets(path: str | Path) -> tuple[SourceOffset, ...]:
-    """Read offsets from a file in the format of `ktui connector offsets --json`. Raises ConfigError if it is invalid."""
+    """Read offsets from a file written by `ktui connector offsets --json`. Raises ConfigError if it is invalid."""
     document = read_json(path)
     try:
         found = offsets_in(document)

@@ -164,7 +164,7 @@ class Worker:
             time.sleep(_RETRY_INTERVAL_S)
 
     def _mask_error(self, error: RequestError, body: Secret) -> RequestError:
-        """Return a copy of the error with the request's secrets masked, because workers quote the values they reject."""
+        """Return a copy of the error with the request's secrets masked, because workers quote rejected values."""
         document = json.loads(body.reveal())
         config = document.get("config", document)
         masked_config = hidden(config, self._password_settings(str(config.get(_CLASS))))
@@ -180,7 +180,10 @@ class Worker:
         except RequestError as error:
             min_version = _MIN_VERSIONS.get((method, action))
             if min_version is not None and _is_unsupported_endpoint(error):
-                text = f"{self.url} does not support this operation, which requires Kafka Connect {min_version} or later."
+                text = (
+                    f"{self.url} does not support this operation, "
+                    f"which requires Kafka Connect {min_version} or later."
+                )
                 raise RequestError(error.code, "TOO_OLD", text) from None
             if not _REJECTED_CHARACTERS.intersection(name) or not _URL_REJECTION.search(str(error)):
                 raise
@@ -202,7 +205,7 @@ class Worker:
         return self._parse_response(lambda: self._listing.read(response.values()))
 
     def _fetch_individually(self) -> tuple[Connector, ...]:
-        """Fetch the connectors one by one, because workers before 4.0 list none if any connector's plugin is missing."""
+        """Fetch the connectors one by one, because workers before 4.0 list none if any plugin is missing."""
         found = []
         for name in self._parse_response(lambda: list(map(str, self._rest.ask("GET", "/connectors")))):
             try:
@@ -264,7 +267,8 @@ class Worker:
                 return (
                     Setting(
                         _CLASS,
-                        complaint=f"this class is not installed on the worker. Installed classes: {self._format_plugin_classes()}.",
+                        complaint="this class is not installed on the worker. "
+                        f"Installed classes: {self._format_plugin_classes()}.",
                     ),
                 )
             raise RequestError(error.code, error.name, without_secrets(str(error), masked_config)) from None

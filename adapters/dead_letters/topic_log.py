@@ -173,8 +173,8 @@ class TopicLog:
         for partition, reason in sorted(self.faults.items()):
             by_reason.setdefault(reason, []).append(str(partition))
         unread = (
-            f"Partition{'s' if len(partitions) > 1 else ''} {', '.join(partitions)} of {self.name} could not be read to the end: "
-            f"{reason.rstrip('.')}."
+            f"Partition{'s' if len(partitions) > 1 else ''} {', '.join(partitions)} of {self.name} "
+            f"could not be read to the end: {reason.rstrip('.')}."
             for reason, partitions in by_reason.items()
         )
         return (

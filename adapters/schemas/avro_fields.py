@@ -32,7 +32,9 @@ def avro_fields(schema: Any, path: str = "") -> Iterator[tuple[str, Field]]:
 
 
 def branch_path(union: list[Any], branch: Any, path: str) -> str:
-    """Several records of one union may have fields of the same name.
+    """Return the path of a union branch, adding the record's name if the union has several records.
+
+    The name is needed because those records may have fields with the same name.
 
     >>> card, iban = ({"type": "record", "name": f"shop.{name}", "fields": []} for name in ("Card", "Iban"))
     >>> branch_path(["null", card, iban], card, "paid_by"), branch_path(["null", card], card, "paid_by")
@@ -47,7 +49,8 @@ def branch_path(union: list[Any], branch: Any, path: str) -> str:
 
 
 def type_text(schema: Any) -> str:
-    """
+    """Describe an Avro type in one line.
+
     >>> type_text(["null", {"type": "int", "logicalType": "date"}])
     'null | int (date)'
     """

@@ -20,7 +20,7 @@ class Field:
 
 
 def default_text(value: object) -> str:
-    """Text without quotes where it cannot be taken for anything else.
+    """Format a default value as JSON, omitting the quotes of a string that is unambiguous without them.
 
     >>> default_text("EUR"), default_text("7"), default_text(7), default_text("")
     ('EUR', '"7"', '7', '""')

@@ -41,7 +41,8 @@ def json_schema_fields(schema: Any, path: str = "") -> Iterator[tuple[str, Field
 
 
 def type_text(schema: Any) -> str:
-    """
+    """Describe a JSON Schema's type and constraints in one line.
+
     >>> type_text({"type": ["null", "integer"], "minimum": 0})
     'null | integer, minimum 0'
     >>> type_text({"type": "array", "items": {"$ref": "#/$defs/Item"}})

@@ -131,7 +131,8 @@ class SchemaVerdict:
 
 
 def ranges_text(numbers: Sequence[int]) -> str:
-    """
+    """Format ascending numbers as comma-separated ranges.
+
     >>> ranges_text((1, 2, 3, 5))
     '1-3, 5'
     """
@@ -145,7 +146,7 @@ def ranges_text(numbers: Sequence[int]) -> str:
 
 
 def topic_of(subject: str) -> str | None:
-    """The topic that a subject is named after, by the strategies that serializers have for that.
+    """Return the topic that a subject is named after under the standard subject name strategies, or None.
 
     >>> topic_of("orders-value"), topic_of(":.eu:orders-key"), topic_of("orders-shop.Order")
     ('orders', 'orders', 'orders')
@@ -157,7 +158,8 @@ def topic_of(subject: str) -> str | None:
 
 
 def possible_topics(subject: str) -> tuple[str, ...]:
-    """
+    """Return every topic name that the subject could be named after: each prefix that ends before a hyphen.
+
     >>> possible_topics(":.eu:orders-eu-shop.order")
     ('orders', 'orders-eu')
     """
@@ -438,7 +440,7 @@ async def in_thread(ask: Callable[[], T]) -> T:
 def _schema_request_body(
     text: str, kind: str, references: Sequence[SchemaReference], extras: Beside | None = None
 ) -> dict[str, Any]:
-    """Build the JSON body for a schema request, omitting default fields because old Avro-only registries reject them."""
+    """Build the JSON body for a schema request, omitting default fields because old registries reject them."""
     body: dict[str, Any] = {"schema": text, **(extras or {})}
     if kind != "AVRO":
         body["schemaType"] = kind

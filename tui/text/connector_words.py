@@ -47,7 +47,8 @@ def story_title(story: Story, head: Entry) -> str:
     names = _connector_names(story)
     if len(names) > 1:
         return f"{counted(len(names), 'connector')} failed"
-    return f"{about(head, [task for part in _leading_entries(story) if part.after == FAILED for task in part.tasks])} failed"
+    tasks = [task for part in _leading_entries(story) if part.after == FAILED for task in part.tasks]
+    return f"{about(head, tasks)} failed"
 
 
 def story_rest(story: Story, head: Entry) -> str:

@@ -148,7 +148,8 @@ def _describe_other_event(entry: Entry, detail: str) -> str:
         case Kind.CONFIG_CHANGED:
             return f"{detail} {_describe_config_change(entry)}"
         case Kind.ACL_CHANGED:
-            return f"ACL {'added' if entry.after is not None else 'removed'}: {_format_value(entry.after or entry.before)}"
+            verb = "added" if entry.after is not None else "removed"
+            return f"ACL {verb}: {_format_value(entry.after or entry.before)}"
         case Kind.FEATURE_CHANGED:
             return f"feature {detail} {_format_transition(entry)}"
         case Kind.SOURCE_STALE:

@@ -18,11 +18,11 @@ def show_only(can_be_shown: Callable[[str], bool]) -> None:
 
 
 def safe(text: str) -> str:
-    r"""The text with everything that could steer a terminal made visible as \x.., \u.... or \U........
+    r"""Escape every character that could control a terminal as \xNN, \uNNNN or \UNNNNNNNN.
 
-    Escaped are control characters (C0, DEL, C1), direction overrides and other invisible formats,
-    line and paragraph separators, lone surrogates, private and unassigned characters, and what
-    the terminal cannot show.
+    This covers control characters (C0, DEL, C1), direction overrides and other invisible format characters,
+    line and paragraph separators, lone surrogates, private-use and unassigned characters, and anything that
+    the terminal cannot display.
     """
     if _can_be_shown(text):
         return text
