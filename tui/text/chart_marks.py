@@ -18,28 +18,28 @@ _AFFECTS_TRAFFIC: Final = AWAY | BACK | {Kind.CONTROLLER_MOVED}
 def happenings(timeline: TimelineView, since: float = 0.0) -> tuple[Happening, ...]:
     """Return chart markers for broker departures and returns, controller changes and problems, oldest first."""
     return tuple(
-        Happening(story.started_at, _marker_label(story), _marker_tone(story))
-        for story in timeline.stories[-LOOKED_AT:]
-        if story.started_at >= since and _needs_marker(story)
+        Happening(group.started_at, _marker_label(group), _marker_tone(group))
+        for group in timeline.stories[-LOOKED_AT:]
+        if group.started_at >= since and _needs_marker(group)
     )
 
 
-def _needs_marker(story: Story) -> bool:
+def _needs_marker(group: Story) -> bool:
     """Return whether an event group gets a chart marker. A group with no known cause needs to be critical or
     affect traffic.
     """
-    if not _AFFECTS_TRAFFIC.isdisjoint(story.counts):
+    if not _AFFECTS_TRAFFIC.isdisjoint(group.counts):
         return True
-    tone = story_tone(story)
-    return tone is Tone.BAD or (tone is Tone.WARN and story.head is not None)
+    tone = story_tone(group)
+    return tone is Tone.BAD or (tone is Tone.WARN and group.head is not None)
 
 
-def _marker_tone(story: Story) -> Tone:
+def _marker_tone(group: Story) -> Tone:
     """Return the marker's tone, muting normal and resolved events so that they do not outshine the curve."""
-    tone = story_tone(story)
+    tone = story_tone(group)
     return Tone.MUTED if tone is Tone.NORMAL else tone
 
 
-def _marker_label(story: Story) -> str:
+def _marker_label(group: Story) -> str:
     """Return the event group's title, leaving out the epochs of a controller change."""
-    return title(story).partition("  ")[0] if Kind.CONTROLLER_MOVED in story.counts else title(story)
+    return title(group).partition("  ")[0] if Kind.CONTROLLER_MOVED in group.counts else title(group)

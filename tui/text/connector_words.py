@@ -62,13 +62,13 @@ def _failure_cause(entry: Entry) -> str:
     return safe(entry.detail or NO_CAUSE)
 
 
-def _connector_names(story: Story) -> Sequence[str]:
+def _connector_names(group: Story) -> Sequence[str]:
     """Return the distinct connector names in an event group."""
     return list(
-        dict.fromkeys(part.connector for part in _leading_entries(story) if part.connector is not None)
+        dict.fromkeys(part.connector for part in _leading_entries(group) if part.connector is not None)
     )
 
 
-def _leading_entries(story: Story) -> Iterator[Entry]:
+def _leading_entries(group: Story) -> Iterator[Entry]:
     """Yield the individual entries among the first parts of an event group, up to a limit."""
-    return (part for part in story.parts[:_MAX_SCANNED_ENTRIES] if isinstance(part, Entry))
+    return (part for part in group.parts[:_MAX_SCANNED_ENTRIES] if isinstance(part, Entry))

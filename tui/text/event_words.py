@@ -227,17 +227,17 @@ def title(story: Story) -> str:
     return _format_entry(head)
 
 
-def _reassignment_title(story: Story, head: Entry) -> str:
+def _reassignment_title(group: Story, head: Entry) -> str:
     """Return the title for a group of reassignments, such as `19 partitions reassigned from broker 2`."""
-    count = story.counts[Kind.REASSIGNMENT_STARTED]
+    count = group.counts[Kind.REASSIGNMENT_STARTED]
     label = subject(head) if count == 1 else f"{count:,} partitions"
-    entries = map(story.entry, range(min(story.size, LOOKED_AT)))
+    entries = map(group.entry, range(min(group.size, LOOKED_AT)))
     removed_sets = [
         removed for entry in entries if entry.kind in OF_MOVES and (removed := _removed_replicas(entry))
     ]
     common = frozenset.intersection(*removed_sets) if removed_sets else frozenset()
     source = f" from broker {min(common)}" if len(common) == 1 else ""
-    return f"{label} {'being ' if story.is_open else ''}reassigned{source}"
+    return f"{label} {'being ' if group.is_open else ''}reassigned{source}"
 
 
 def _removed_replicas(entry: Entry) -> frozenset[int]:
@@ -254,15 +254,15 @@ def _format_entry(entry: Entry) -> str:
     return f"{name}  {what_happened(entry)}" if name else what_happened(entry)
 
 
-def _broker_verb(story: Story, head: Entry) -> str:
+def _broker_verb(group: Story, head: Entry) -> str:
     """Return the verb that sums up a broker's event group, such as `restarted` for a shutdown followed by a return."""
-    back = story.back
+    back = group.back
     was_planned = head.kind is Kind.BROKER_SHUTTING_DOWN
     if was_planned and back is not None:
         return _BROKER_VERBS[Kind.BROKER_RESTARTED]
-    if head.kind is Kind.BROKER_FENCED and Kind.BROKER_RESTARTED in story.counts:
+    if head.kind is Kind.BROKER_FENCED and Kind.BROKER_RESTARTED in group.counts:
         return _BROKER_VERBS[Kind.BROKER_RESTARTED]
-    if head.kind is Kind.BROKER_FENCED and Kind.BROKER_LEFT in story.counts:
+    if head.kind is Kind.BROKER_FENCED and Kind.BROKER_LEFT in group.counts:
         return _BROKER_VERBS[Kind.BROKER_LEFT]
     return _BROKER_VERBS[head.kind]
 
@@ -304,15 +304,15 @@ def consequences(story: Story) -> str:
     return ", ".join(_count_phrases(counts))
 
 
-def _leader_moves_before_return(story: Story, returned_at: float) -> int:
+def _leader_moves_before_return(group: Story, returned_at: float) -> int:
     """Count the leader moves before the broker returned, so that a leader that moved back is not counted twice."""
-    return sum(part.counts.get(Kind.LEADER_MOVED, 0) for part in story.parts if part.at < returned_at)
+    return sum(part.counts.get(Kind.LEADER_MOVED, 0) for part in group.parts if part.at < returned_at)
 
 
-def _list_topics(story: Story) -> str:
+def _list_topics(group: Story) -> str:
     """List the first few topics of an event group, such as `orders, payments`, with an ellipsis if there are more."""
     names: dict[str, None] = {}
-    for part in story.parts[:LOOKED_AT]:
+    for part in group.parts[:LOOKED_AT]:
         names.update(dict.fromkeys(part.topics[: NAMED + 1]))
         if len(names) > NAMED:
             break

@@ -88,7 +88,7 @@ class BufferedWriter:
             raise self._error
         partition = self._choose_partition(record)
         while not self._append(partition, record):
-            await self._wait_for_room(partition)
+            await self._wait_for_capacity(partition)
             self._enqueue(partition)
             partition = self._choose_partition(record)
         if self._buffered_bytes > _MAX_BUFFERED_BYTES:
@@ -143,7 +143,7 @@ class BufferedWriter:
         if self._sender is None:
             self._send_next()
 
-    async def _wait_for_room(self, partition: int) -> None:
+    async def _wait_for_capacity(self, partition: int) -> None:
         """Wait until the partition's queue can take another batch."""
         await self._wait_until(lambda: len(self._queues.get(partition, ())) < _MAX_QUEUED_BATCHES)
 
