@@ -114,7 +114,9 @@ def refusal(url: str, code: int, body: bytes) -> AdapterError:
         case 404:
             return RequestError(code, "NOT_FOUND", f"{url} could not find the resource{detail}")
         case 409 if b"already exists" in body:
-            return RequestError(code, "ALREADY_EXISTS", f"{url} reports that it already exists{detail}")
+            return RequestError(
+                code, "ALREADY_EXISTS", f"{url} reports that the connector already exists{detail}"
+            )
         case 409 | 500 if code == 409 or b"rebalance is expected" in body:
             text = f"The workers at {url} are rebalancing; try again in a few seconds."
             return RequestError(code, REBALANCING, text)

@@ -119,7 +119,7 @@ def _apply_entry(sent: Sent, entry: Mapping[str, Any]) -> None:
     )
     runs = entry.get("targets", ())
     if runs and (sum(count for _, count in runs) != len(letters) or min(count for _, count in runs) < 1):
-        raise ValueError("the targets do not match the letters")
+        raise ValueError("the number of targets does not match the number of dead letters")
     targets = tuple(str(topic) for topic, count in runs for _ in range(count))
     sent.last = Batch(letters, entry["written"] and Written(**entry["written"]), targets)
 

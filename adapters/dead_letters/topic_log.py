@@ -188,8 +188,9 @@ class TopicLog:
         if self.held_back:
             count = sum(map(len, self.held_back.values()))
             yield (
-                f"{named(sorted(self.held_back))} of {self.name} could not be read to the end: an open transaction"
-                f" holds back {count:,} offset{'s' if count > 1 else ''}. Try again after it has ended."
+                f"{named(sorted(self.held_back))} of {self.name} could not be read to the end: an open "
+                f"transaction holds back {count:,} offset{'s' if count > 1 else ''}. Try again after the "
+                "transaction ends."
             )
 
 

@@ -116,7 +116,7 @@ def test_describe_says_that_a_topic_holds_dead_letters(real: Real) -> None:
     )
     told = real.done("topic", "describe", named, vague, ordinary)
     assert [line.strip() for line in told.splitlines() if "dead letters" in line] == [
-        f"contains dead letters, judging by its name (see ktui dlq causes {named})",
+        f"contains dead letters, judging by the topic name (see ktui dlq causes {named})",
         f"contains dead letters, written by Spring Kafka (see ktui dlq causes {vague})",
     ]
     for name in (named, vague, ordinary):

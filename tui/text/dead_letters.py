@@ -38,4 +38,4 @@ def topic_words(topic: str, writer: str | None) -> str | None:
     """
     if writer is not None:
         return f"dead letters, written by {writer}"
-    return "dead letters, judging by its name" if is_named_so(topic) else None
+    return "dead letters, judging by the topic name" if is_named_so(topic) else None

@@ -13,9 +13,9 @@ from ktui.widgets.text.cells import Line, Run, Tone, line
 from ktui.widgets.text.fitting import wrap_line
 
 WORDS: Final = (
-    "Messages per second (msg/s) is the rate at which end offsets grow, so it counts records that all in-sync "
-    "replicas have. Transaction markers and aborted records are included. Compaction, retention and record "
-    "deletion do not reduce it, so a rate is never negative.",
+    "Messages per second (msg/s) is the rate at which end offsets grow, so it counts records that all "
+    "in-sync replicas have. Transaction markers and aborted records are included. Compaction, retention and "
+    "record deletion do not lower end offsets, so a rate is never negative.",
     "Broker rates and the cluster chart include internal topics. The header does not.",
     "Each rate is a five-second average, which restarts when the rate changes by more than half.",
     "Byte rates marked est. are the message rate multiplied by the average record size on disk (after "

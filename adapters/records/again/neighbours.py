@@ -47,7 +47,7 @@ async def whole(cluster: TailedCluster, record: Record) -> Record:
     future = look_around(asyncio.get_running_loop(), cluster, context, record.place, (0, 0))
     found = await asyncio.wrap_future(future)
     if not found or not _is_same_record(record, found[0]):
-        raise NoResponseError("The record no longer exists, and only the start of its value was loaded.")
+        raise NoResponseError("Cannot load the full value because the record no longer exists.")
     return found[0]
 
 

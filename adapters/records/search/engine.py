@@ -91,7 +91,7 @@ class Search:
             message = f"{len(names)} topics match, but ktui can follow at most {MOST_FOLLOWED}"
             if self._on_view is None:
                 raise ConfigError(f"{message}. Select fewer topics, or omit -f.")
-            context.note(f"{message}. It will read the existing records and then stop.")
+            context.note(f"{message}. The search will read the existing records and then stop.")
             context.spec = replace(context.spec, follows=False)
         # A following fetch waits for records and blocks other fetches on its connection.
         count = len(names) if context.spec.follows else min(len(names), _MAX_POOLS)

@@ -276,7 +276,7 @@ def _parse_headers(document: object) -> Iterable[Header]:
         try:
             yield name.decode(), _json_to_bytes(pair[1], "a header value")
         except UnicodeDecodeError:
-            raise ValueError("a header name is not valid UTF-8, which Kafka requires") from None
+            raise ValueError("a header name is not valid UTF-8. Kafka requires UTF-8 header names") from None
 
 
 def _integer_field(document: Mapping[str, Any], name: str, maximum: int) -> int | None:

@@ -39,9 +39,9 @@ class TimestampLimits:
     def violation(self, topic: str, timestamp_ms: int, now_ms: int) -> str | None:
         """Return why the topic would reject the timestamp, or None if it would accept it."""
         if self.before is not None and now_ms - timestamp_ms > self.before.ms:
-            return f"the timestamp is older than {topic} accepts ({self.before.config}={self.before.ms})"
+            return f"the timestamp is too old for {topic} ({self.before.config}={self.before.ms})"
         if self.after is not None and timestamp_ms - now_ms > self.after.ms:
-            return f"the timestamp is further in the future than {topic} accepts ({self.after.config}={self.after.ms})"
+            return f"the timestamp is too far in the future for {topic} ({self.after.config}={self.after.ms})"
         return None
 
 

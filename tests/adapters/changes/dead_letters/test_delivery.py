@@ -86,7 +86,7 @@ def test_the_next_record_is_the_trial_if_the_first_is_rejected(stage: Stage) -> 
 def test_the_plan_checks_kept_timestamps(stage: Stage) -> None:
     configure(stage, {"message.timestamp.before.max.ms": "1000"})
     stage.patch.setattr(time, "time_ns", lambda: (NOW_MS + 1_002) * 1_000_000)
-    reason = "the timestamp is older than orders accepts (message.timestamp.before.max.ms=1000)"
+    reason = "the timestamp is too old for orders (message.timestamp.before.max.ms=1000)"
     assert reason not in " ".join(stage.plan().warnings)
     plan = stage.plan(keeps_timestamp=True)
     assert reason in " ".join(plan.warnings)
