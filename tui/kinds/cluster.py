@@ -18,7 +18,7 @@ def _read_access() -> tuple[Seen, ...]:
 
     return (
         Seen("the live metadata log (`--live-log`)", (FOLLOW_LOG,), "live-log",
-             without="ktui polls the brokers instead (the permission is checked by the controllers)"),
+             without="the controllers deny access, and ktui polls the brokers instead"),
     )  # fmt: skip
 
 
