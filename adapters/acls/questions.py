@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.acls.model import AclEntry, Quota, ScramUser
 from ktui.adapters.acls.requests.acls import describe_acls
 from ktui.adapters.acls.requests.client_quotas import describe_quotas
@@ -39,6 +38,3 @@ async def fetch_quotas(pool: LinkPool, *, timeout_s: float = ANSWER_S) -> tuple[
 def has_no_authorizer(error: Exception | None) -> bool:
     """Return whether the error means that the cluster has no authorizer, so that every principal has full access."""
     return isinstance(error, RequestError) and error.code == ErrorCode.SECURITY_DISABLED
-
-
-__getattr__ = old_names_of(__name__)

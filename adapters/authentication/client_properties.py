@@ -7,7 +7,6 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from ktui import old_names_of
 from ktui.adapters.authentication.client_login import login_of
 from ktui.adapters.authentication.client_stores import tls_of
 from ktui.adapters.authentication.other_names import with_java_names
@@ -71,6 +70,3 @@ def read_rack(path: str | Path) -> str | None:
     Brokers use the rack to offer a nearby replica to fetch from. Raises ConfigError if the file cannot be read.
     """
     return PropertyValues(read_properties(path), str(path)).text("client.rack")
-
-
-__getattr__ = old_names_of(__name__)

@@ -6,7 +6,6 @@ from collections.abc import Iterable
 from enum import StrEnum
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.frozen import frozen
 
@@ -178,6 +177,3 @@ class Confirmation:
 
 NO_CONFIRMATION: Final = Confirmation(ConfirmKind.NONE)
 YES: Final = Confirmation(ConfirmKind.YES, "yes")
-
-
-__getattr__ = old_names_of(__name__)

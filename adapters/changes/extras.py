@@ -7,7 +7,6 @@ from collections.abc import Awaitable
 from enum import Enum
 from typing import Final, TypeVar
 
-from ktui import old_names_of
 from ktui.adapters.common.errors import AdapterError
 
 WITHIN_S: Final = 3.0
@@ -37,6 +36,3 @@ async def best_effort(question: Awaitable[T], *, within_s: float = WITHIN_S) -> 
 def or_none(answer: T | Unknown) -> T | None:
     """Return None for UNKNOWN, and any other value unchanged."""
     return None if answer is UNKNOWN else answer
-
-
-__getattr__ = old_names_of(__name__)

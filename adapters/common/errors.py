@@ -7,8 +7,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from enum import StrEnum
 
-from ktui import old_names_of
-
 
 class ConnectStep(StrEnum):
     """A stage of establishing a connection, used to report where it failed."""
@@ -197,6 +195,3 @@ class UnknownOutcome(AdapterError):
     """Raised when the connection broke after a change was sent, and ktui could not determine whether it took effect."""
 
     is_retriable = False
-
-
-__getattr__ = old_names_of(__name__)

@@ -12,8 +12,6 @@ from collections.abc import Iterable, Iterator
 from selectors import DefaultSelector, SelectorKey
 from typing import Final, TypeVar
 
-from ktui import old_names_of
-
 T = TypeVar("T")
 
 LOOK_AGAIN_S: Final = 0.001
@@ -73,6 +71,3 @@ class _YieldingSelector(DefaultSelector):
 def yielding_loop(screen: ScreenPriority) -> asyncio.AbstractEventLoop:
     """Create an event loop for a background thread that pauses between long iterations while the UI is busy."""
     return asyncio.SelectorEventLoop(_YieldingSelector(screen))
-
-
-__getattr__ = old_names_of(__name__)

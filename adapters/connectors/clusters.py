@@ -8,7 +8,6 @@ from functools import partial
 from itertools import chain
 from typing import Any, Final, TypeVar
 
-from ktui import old_names_of
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, RequestError
 from ktui.adapters.connectors.model import NO_ADDRESS, Connector, each_cluster_once, told_apart
@@ -163,6 +162,3 @@ async def _query_workers(
             )
             results.append((worker, timeout_error))
     return results
-
-
-__getattr__ = old_names_of(__name__)

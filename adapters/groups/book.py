@@ -12,7 +12,6 @@ from dataclasses import replace
 from itertools import chain, islice
 from typing import Final, NamedTuple, TypeVar
 
-from ktui import old_names_of
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.common.garbage import kept
@@ -467,6 +466,3 @@ class GroupStore:
 def _clock_offset_s() -> float:
     """Return the difference between the wall clock and the monotonic clock, in seconds."""
     return time.time() - time.monotonic()
-
-
-__getattr__ = old_names_of(__name__)

@@ -8,7 +8,6 @@ from enum import StrEnum
 from operator import attrgetter
 from typing import Final, NamedTuple
 
-from ktui import old_names_of
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, at_once, portions
 from ktui.frozen import frozen
@@ -387,6 +386,3 @@ class TopicReaders:
     is_complete: bool = False
     reasons: tuple[str, ...] = field(default=())
     """The reasons why some groups could not be checked."""
-
-
-__getattr__ = old_names_of(__name__)

@@ -12,7 +12,6 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from ktui import old_names_of
 from ktui.adapters.client.batches.plain_records import plain_records
 from ktui.adapters.client.batches.walk import HEADER_BYTES, RecordBatch
 from ktui.adapters.client.client import KafkaClient
@@ -214,6 +213,3 @@ def _iter_offsets_and_timestamps(data: bytes, batch: RecordBatch) -> Iterator[tu
     body = memoryview(data)[body_at : batch.end]
     plain = data[batch.start : body_at] + (decompress(batch.codec, body) if batch.codec else body)
     return ((record.offset, record.timestamp) for record in plain_records(plain, batch))
-
-
-__getattr__ = old_names_of(__name__)

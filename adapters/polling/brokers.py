@@ -9,7 +9,6 @@ from collections.abc import Callable, Collection
 from functools import partial
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.race import first_success
@@ -208,6 +207,3 @@ class BrokersPoller(Poller):
         except AdapterError as error:
             return error
         return None
-
-
-__getattr__ = old_names_of(__name__)

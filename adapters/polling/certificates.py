@@ -5,7 +5,6 @@ from __future__ import annotations
 import time
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.cluster.model import CERTIFICATE, OWN_CERTIFICATE
 from ktui.adapters.polling.poller import Poller
 
@@ -45,6 +44,3 @@ class CertificatesPoller(Poller):
                 is_urgent=validity.is_almost_over(now),
             )
         self.state.forget(self.what, expiring)
-
-
-__getattr__ = old_names_of(__name__)

@@ -14,7 +14,6 @@ from contextlib import suppress
 from math import inf
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.describe_cluster import cluster_of_controller
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
@@ -382,6 +381,3 @@ class ControllerPoller(Poller):
         for task in self._pending.values():
             task.cancel()
         self._pending.clear()
-
-
-__getattr__ = old_names_of(__name__)

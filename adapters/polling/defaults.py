@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.broker_defaults import describe_broker_defaults
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
@@ -50,6 +49,3 @@ class DefaultsPoller(Poller):
             else:
                 return
         raise error
-
-
-__getattr__ = old_names_of(__name__)

@@ -7,7 +7,6 @@ from itertools import chain, islice
 from operator import attrgetter
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.cluster.topics import Topic
@@ -63,6 +62,3 @@ async def _fetch_batch(client: KafkaClient, topics: Sequence[Topic]) -> dict[str
         for name, keys in wanted.items()
         if all(key in known for key in keys)
     }
-
-
-__getattr__ = old_names_of(__name__)

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
-from ktui import old_names_of
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import VersionRange
 
@@ -141,6 +140,3 @@ _LEVELS: Final = (
 def metadata_version_text(level: int) -> str:
     """Return Kafka's name for a metadata.version level, such as "4.4-IV2" for 33, or "level 40" if it is unknown."""
     return _LEVELS[level - 1] if 1 <= level <= len(_LEVELS) else f"level {level}"
-
-
-__getattr__ = old_names_of(__name__)

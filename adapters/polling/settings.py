@@ -14,7 +14,6 @@ from itertools import chain, cycle, islice
 from math import ceil
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
@@ -257,6 +256,3 @@ class SettingsPoller(Poller):
         denied = [error for error in self._refused.values() if isinstance(error, AuthorizationError)]
         reason = str(next(iter(denied or self._refused.values())))
         self.state.failed(self.what, "topics", f"{len(self._refused)} or more topics: {reason}")
-
-
-__getattr__ = old_names_of(__name__)

@@ -7,7 +7,6 @@ import time
 from collections.abc import Mapping
 from dataclasses import field
 
-from ktui import old_names_of
 from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.leaders import LeaderMap, leader_text
@@ -103,6 +102,3 @@ async def _fetch_configs(client: KafkaClient, name: str) -> tuple[ConfigValue, .
 def _fault_from_error(fault_name: str, location: str, error: AdapterError) -> Fault:
     """Return a fault for an error, stamped with the current time."""
     return Fault(fault_name, location, str(error), time.time())
-
-
-__getattr__ = old_names_of(__name__)

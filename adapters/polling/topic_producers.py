@@ -11,7 +11,6 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -152,6 +151,3 @@ async def _describe_partition_producers(
         key: result if isinstance(result, RequestError) else (link, result)
         for key, result in response.items()
     }
-
-
-__getattr__ = old_names_of(__name__)

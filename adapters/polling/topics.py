@@ -9,7 +9,6 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import lru_cache
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.protocol.error_codes import sentence_of
 from ktui.adapters.client.requests.metadata.decoder import (
@@ -306,6 +305,3 @@ class VisibleTopicsPoller(Poller):
         self._corrected.update(names)
         gone = [name for name, code in metadata.topic_errors.items() if code == ABSENT]
         self.state.tell(TopicsReplaced(self.state.stamp(), metadata.topics, gone))
-
-
-__getattr__ = old_names_of(__name__)

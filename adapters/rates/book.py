@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ktui import old_names_of
-
 
 class RatesStore:
     """A mapping from topic name to number, with snapshots that are copied only after a change."""
@@ -40,6 +38,3 @@ class RatesStore:
         if self._is_changed:
             self._snapshot, self._is_changed = dict(self._values), False
         return self._snapshot
-
-
-__getattr__ = old_names_of(__name__)

@@ -7,7 +7,6 @@ from collections.abc import Collection, Mapping, Sequence
 from math import nan
 from typing import Final, Generic, NamedTuple, TypeVar
 
-from ktui import old_names_of
 from ktui.adapters.rates.frames import TIERS, Frame, Frames, Steps, Tier
 
 K = TypeVar("K")
@@ -107,6 +106,3 @@ class SlotFrames(Generic[K]):
         if not self._is_published:
             self._published_slots, self._is_published = dict(self._slots), True
         return RatesSnapshot(self._published_slots, self.frames.picture(), self._shown[:])
-
-
-__getattr__ = old_names_of(__name__)

@@ -6,7 +6,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import field, replace
 from typing import Any
 
-from ktui import old_names_of
 from ktui.adapters.cluster.events import ClusterEvent
 from ktui.adapters.cluster.reducer_memory import Memory
 from ktui.adapters.common.errors import ProtocolError
@@ -200,6 +199,3 @@ def read_steps(payload: bytes) -> Iterator[Step]:
                 yield HealthRecorded(float(at), from_plain(encoded, SourceHealth))
     except (TypeError, ValueError, AttributeError) as error:
         raise ProtocolError(f"cannot read the recorded updates: {error}") from error
-
-
-__getattr__ = old_names_of(__name__)

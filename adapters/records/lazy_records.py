@@ -10,7 +10,6 @@ from collections.abc import Iterator, Sequence
 from itertools import chain, repeat
 from typing import Final, NamedTuple, overload
 
-from ktui import old_names_of
 from ktui.adapters.client.batches.compiled_reader import Raw
 from ktui.adapters.records.record import HEADER_OVERHEAD, OVERHEAD, Record, TimestampType
 
@@ -172,6 +171,3 @@ class Joined(Sequence[Record]):
 
     def __iter__(self) -> Iterator[Record]:
         return chain.from_iterable(self._parts)
-
-
-__getattr__ = old_names_of(__name__)

@@ -7,7 +7,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-from ktui import old_names_of
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.frozen import frozen
@@ -245,6 +244,3 @@ class TailSnapshot:
         return tuple(
             topic.spec.topic for topic in self.topics if topic.is_read_through and not topic.counts.matched
         )
-
-
-__getattr__ = old_names_of(__name__)

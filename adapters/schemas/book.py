@@ -10,7 +10,6 @@ from functools import partial
 from typing import Any, Final, NamedTuple
 from uuid import UUID
 
-from ktui import old_names_of
 from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.records.decoding.registry_client import Failed, SchemaId
 from ktui.adapters.schemas.difference import FieldChange, differences, version_fields
@@ -211,6 +210,3 @@ def _fetch_version_details(
     except Failed:
         users = () if cached is None else cached.users
     return SchemaPage(version, version.laid_out, before, changes, users)
-
-
-__getattr__ = old_names_of(__name__)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final, TypeAlias
 
-from ktui import old_names_of
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
 from ktui.adapters.cluster.replica_sets import number_of, replicas_of
 from ktui.adapters.timeline.kinds import Kind
@@ -68,6 +67,3 @@ def is_outside(leader: int, isr: int) -> bool:
     """Return whether the ISR is known and the leader is not in it."""
     members = replicas_of(isr)
     return leader >= 0 and bool(members) and leader not in members
-
-
-__getattr__ = old_names_of(__name__)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.acls.model import ResourceKind
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.frozen import frozen
@@ -56,6 +55,3 @@ CONFIGS_OF_CLUSTER: Final = NeededRight(AclOperation.DESCRIBE_CONFIGS, _CLUSTER)
 READ_TOPIC: Final = NeededRight(AclOperation.READ, _TOPIC)
 THE_SCREEN_SAYS_IT: Final = "the screen names the missing permission"
 FOLLOW_LOG: Final = NeededRight(AclOperation.CLUSTER_ACTION, _CLUSTER)
-
-
-__getattr__ = old_names_of(__name__)

@@ -6,7 +6,6 @@ from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.frozen import frozen
 from ktui.tui.actions.command_kinds import NOTHING, NotUnderstood
@@ -129,6 +128,3 @@ def _complete_theme(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
 
     del snapshot
     return (name for name in (*OWN_THEMES, *BUILTIN_THEMES) if name.startswith(start))
-
-
-__getattr__ = old_names_of(__name__)

@@ -7,7 +7,6 @@ from typing import Protocol
 
 from textual.theme import BUILTIN_THEMES
 
-from ktui import old_names_of
 from ktui.tui.actions.command_kinds import NotUnderstood
 from ktui.tui.actions.commands import BY_NAME, Command
 from ktui.tui.actions.kinds import meant
@@ -448,6 +447,3 @@ def theme_named(text: str) -> str:
 def _format_pace(pace: float) -> str:
     """Format a refresh interval multiplier as `normal`, `2x slower` or `2x faster`."""
     return "normal" if pace == 1 else f"{pace:g}x slower" if pace > 1 else f"{1 / pace:g}x faster"
-
-
-__getattr__ = old_names_of(__name__)

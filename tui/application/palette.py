@@ -10,7 +10,6 @@ from typing import Final, Protocol, cast
 from textual.command import DiscoveryHit, Hit, Provider
 from textual.content import Content
 
-from ktui import old_names_of
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.tui.actions.search import Match, search
 from ktui.tui.application.bindings import palette_entry
@@ -93,6 +92,3 @@ def _topics_containing(snapshot: ClusterSnapshot, part: str) -> Iterator[str]:
     """Return a limited number of topic names that contain the case-folded substring."""
     names = (topic.name for topic in islice(snapshot.topics, SEARCHED))
     return islice((name for name in names if part in name.casefold()), MOST)
-
-
-__getattr__ = old_names_of(__name__)

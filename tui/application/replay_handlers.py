@@ -6,7 +6,6 @@ import asyncio
 from collections.abc import Callable
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.common.errors import AdapterError
 from ktui.tui.actions.command_kinds import NotUnderstood
 from ktui.tui.console.feed import PlayerPort
@@ -73,6 +72,3 @@ async def open_past(state: ConsoleState, text: str) -> None:
         state.wanted_past = await asyncio.to_thread(past_at, directory, cluster_id, start, now, state.times)
     except (AdapterError, ValueError) as error:
         raise NotUnderstood(f"{safe(str(error))}.") from None
-
-
-__getattr__ = old_names_of(__name__)

@@ -6,7 +6,6 @@ from collections.abc import Iterable
 from itertools import dropwhile
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.rates.keys import Key, Whole
 from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 from ktui.frozen import frozen
@@ -100,6 +99,3 @@ def rates_order(rates: RatesView, key: str | int | Whole) -> int:
     """Return a sort key that puts the busiest first and unknown rates after idle ones."""
     value = rates.per_s(key)
     return 1 if value is None else -round(1_000 * value)
-
-
-__getattr__ = old_names_of(__name__)

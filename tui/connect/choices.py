@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from ktui import old_names_of
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.frozen import frozen
 
@@ -43,6 +42,3 @@ class ChoiceLine:
     title: str
     detail: str
     choice: Choice | None
-
-
-__getattr__ = old_names_of(__name__)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.timeline.entries import Entry, Value
 from ktui.adapters.timeline.kinds import (
     BACK,
@@ -362,6 +361,3 @@ def folded(story: Story) -> str:
     if not rest:
         return title(story)
     return f"{title(story)}{'' if story.head is None else ':'} {rest}"
-
-
-__getattr__ = old_names_of(__name__)

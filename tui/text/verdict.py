@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.frozen import frozen
 from ktui.widgets.text.cells import Run, Tone
@@ -44,6 +43,3 @@ def lacks_rights(snapshot: ClusterSnapshot) -> bool:
 def is_missing_right(reason: str | None) -> bool:
     """Return whether a failure reason reports a missing permission."""
     return reason is not None and reason.startswith((PERMISSION_WORD, "requires ", "not authorized"))
-
-
-__getattr__ = old_names_of(__name__)

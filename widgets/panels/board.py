@@ -12,7 +12,6 @@ from textual.message import Message
 from textual.strip import Strip
 from textual.widget import Widget
 
-from ktui import old_names_of
 from ktui.widgets.panels.panel import PlacedPanel, foot_line, head_line, row_text
 from ktui.widgets.tables.regions import line_regions
 from ktui.widgets.text.cells import SELECTED_MARK, Line, Run, Tone
@@ -312,6 +311,3 @@ _DISTANCES: dict[str, Distance] = {
     "left": _distance_left,
     "right": _distance_right,
 }
-
-
-__getattr__ = old_names_of(__name__)

@@ -8,7 +8,6 @@ from dataclasses import field, replace
 from functools import partial
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
@@ -159,6 +158,3 @@ def best_fit(samples: Mapping[bytes, int], count: int) -> Fit | None:
     for key, partition in samples.items():
         learner.hear(partition, key)
     return learner.best_fit()
-
-
-__getattr__ = old_names_of(__name__)

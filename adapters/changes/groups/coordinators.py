@@ -7,7 +7,6 @@ from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from typing import Final, TypeVar
 
-from ktui import old_names_of
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.topic_checks import counted
@@ -252,6 +251,3 @@ def refuse_share(there: GroupThere, undone: str) -> None:
 def part_text(key: TopicPartition) -> str:
     """Format a topic partition as `orders 3`."""
     return f"{key[0]} {key[1]}"
-
-
-__getattr__ = old_names_of(__name__)

@@ -8,7 +8,6 @@ from collections.abc import Callable, Mapping
 from datetime import tzinfo
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.groups.coordinators import part_text
@@ -155,6 +154,3 @@ def _explain_missing_record(stream: RecordStream, where: str, offset: int) -> st
         f"{where} has no committed record at or after offset {offset:,}. The remaining offsets are aborted records, "
         f"transaction markers or compacted records. {advice}"
     )
-
-
-__getattr__ = old_names_of(__name__)

@@ -7,7 +7,6 @@ from dataclasses import asdict, replace
 from functools import partial
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, Grant, SubjectKind
 from ktui.adapters.changes.groups.coordinators import (
@@ -393,6 +392,3 @@ def _topic_args(change: ResetOffsets) -> tuple[str, ...]:
     for name, indexes in change.only if change.aim is not ResetTarget.FILE else ():
         args += ["--topic", name if indexes is None else f"{name}:{','.join(map(str, indexes))}"]
     return tuple(args)
-
-
-__getattr__ = old_names_of(__name__)

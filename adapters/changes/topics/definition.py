@@ -13,7 +13,6 @@ from pathlib import Path
 from typing import Any, Final
 from uuid import UUID
 
-from ktui import old_names_of
 from ktui.adapters.changes.audit import sync_folder
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.spec import CreateTopic
@@ -159,6 +158,3 @@ def _write_new_file(path: Path, text: str) -> None:
             path.unlink()
         raise
     sync_folder(path.parent)
-
-
-__getattr__ = old_names_of(__name__)

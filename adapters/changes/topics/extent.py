@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from ktui import old_names_of
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.client.client import known_values
 from ktui.adapters.client.leaders import LeaderMap
@@ -20,6 +19,3 @@ def offsets_in(topic: TopicDescription, extents: dict[int, OffsetRange]) -> int 
     if any(partition.index not in extents for partition in topic.partitions):
         return None
     return sum(offsets.end - offsets.first for offsets in extents.values())
-
-
-__getattr__ = old_names_of(__name__)

@@ -7,7 +7,6 @@ from dataclasses import field, replace
 from datetime import timedelta
 from typing import Any, Final
 
-from ktui import old_names_of
 from ktui.adapters.client.connections.codec import ApiKey, exchange, id_of
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -76,6 +75,3 @@ def _parse_result(entry: Any, response: Any, *, validate_only: bool) -> ChangeRe
         partitions=partitions if partitions >= 0 else None,
         replication_factor=factor if factor >= 0 else None,
     )
-
-
-__getattr__ = old_names_of(__name__)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from datetime import timedelta
 
-from ktui import old_names_of
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -44,6 +43,3 @@ async def delete_records(
         for part in entry.partitions
         if entry.name == topic
     }
-
-
-__getattr__ = old_names_of(__name__)

@@ -7,7 +7,6 @@ from datetime import timedelta
 from typing import Any, Final
 from uuid import UUID
 
-from ktui import old_names_of
 from ktui.adapters.client.connections.codec import ApiKey, agreed_version, exchange, id_of
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -53,6 +52,3 @@ def _find_result(topic: OldTopic, response: Any) -> ChangeResult:
         if id_of(getattr(entry, "topic_id", None)) == topic.id if topic.id else entry.name == topic.name:
             return ChangeResult.by(entry, response)
     raise ProtocolError(f"DeleteTopics: the response does not include topic {topic.name}")
-
-
-__getattr__ = old_names_of(__name__)

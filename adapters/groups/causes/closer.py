@@ -9,7 +9,6 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import Any, Final, NamedTuple
 
-from ktui import old_names_of
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -364,6 +363,3 @@ async def size_of(link: Link, topic: str, partition: int) -> int | None:
     """
     response = await describe_log_dirs(link, {topic: [partition]})
     return response.replica_bytes.get(topic, {}).get(partition)
-
-
-__getattr__ = old_names_of(__name__)

@@ -6,7 +6,6 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from ktui import old_names_of
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.causes.facts import BusyKey, Unread
@@ -57,6 +56,3 @@ def _most_frequent_key(keys: Sequence[bytes | None]) -> BusyKey | None:
         return None
     ((key, count),) = known.most_common(1)
     return BusyKey(key, count / len(keys))
-
-
-__getattr__ = old_names_of(__name__)

@@ -8,7 +8,6 @@ from __future__ import annotations
 import asyncio
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.rates.exact import ExactRates
@@ -48,6 +47,3 @@ class MetricsPoller(Poller):
             return
         self.state.works(self.what, where)
         self._exact.take(broker, counters, endpoint.read_at)
-
-
-__getattr__ = old_names_of(__name__)

@@ -6,7 +6,6 @@ from collections.abc import Collection, Iterable, Iterator
 from math import ceil
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.rates.frames import Steps
 from ktui.adapters.rates.track import Track
@@ -142,6 +141,3 @@ def by_leader(tracks: Iterable[Track]) -> Iterator[tuple[int, Track, tuple[int, 
     for track in tracks:
         for leader, indexes in track.groups:
             yield leader, track, indexes
-
-
-__getattr__ = old_names_of(__name__)

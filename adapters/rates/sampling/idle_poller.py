@@ -7,7 +7,6 @@ import time
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from ktui import old_names_of
 from ktui.adapters.client.requests.offsets.table import EndOffsets, decode
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
@@ -237,6 +236,3 @@ def _collect_offsets(response: EndOffsets, at: float, sample: Look) -> Steps[Non
         if pace.is_over():
             yield
             pace.restart()
-
-
-__getattr__ = old_names_of(__name__)

@@ -6,7 +6,6 @@ from array import array
 from collections.abc import Iterable, Mapping, Sequence, Set
 from typing import Final, NamedTuple
 
-from ktui import old_names_of
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.rates.frames import Steps
 from ktui.adapters.rates.track import ENTRY_BYTES, TOPIC_BYTES, Track
@@ -162,6 +161,3 @@ def _tracker_from_samples(topic: Topic, previous: array[int], current: array[int
             track.knows(index, before, previous_at)
             track.take((index,), (after,), at)
     return track
-
-
-__getattr__ = old_names_of(__name__)

@@ -8,7 +8,6 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.response_times import timed
 from ktui.adapters.client.protocol.error_codes import refusal
@@ -211,6 +210,3 @@ def _growth(before: TimedOffset | None, after: TimedOffset | None) -> tuple[floa
     if before is None or after is None or after[1] < before[1] or after[0] <= before[0]:
         return None
     return (after[1] - before[1]) / (after[0] - before[0]), after[1] - before[1]
-
-
-__getattr__ = old_names_of(__name__)

@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterable, Mapping, Sequence, Set
 from itertools import chain
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.client.protocol.error_code_list import PERMISSION
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
@@ -302,6 +301,3 @@ def _topic_names(topics: TopicMap) -> Steps[set[str]]:
         names.update(chunk.names)
         yield
     return names
-
-
-__getattr__ = old_names_of(__name__)

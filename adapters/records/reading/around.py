@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record
@@ -63,6 +62,3 @@ class NearbyRecords:
         """Read from a stream once, counting towards the read limit."""
         self._reads_left -= 1
         return await stream.read(max_records)
-
-
-__getattr__ = old_names_of(__name__)

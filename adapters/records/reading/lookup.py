@@ -6,7 +6,6 @@ import asyncio
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 
-from ktui import old_names_of
 from ktui.adapters.client.client import NO_SUCH_TOPIC
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
@@ -95,6 +94,3 @@ class Lookup:
             return dict.fromkeys(wanted, error)
         found: Mapping[int, int | RequestError] = response.get(self._topic, {})
         return dict(found)
-
-
-__getattr__ = old_names_of(__name__)

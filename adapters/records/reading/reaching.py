@@ -8,7 +8,6 @@ import asyncio
 from collections.abc import Sequence
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.reading.around import NearbyRecords
@@ -64,6 +63,3 @@ async def count_back(run: TailContext, pool: BrokerPool) -> None:
 def _split_into_groups(cursors: Sequence[PartitionCursor]) -> list[Sequence[PartitionCursor]]:
     """Split cursors into groups that are read concurrently."""
     return [cursors[start : start + _CONCURRENCY] for start in range(0, len(cursors), _CONCURRENCY)]
-
-
-__getattr__ = old_names_of(__name__)

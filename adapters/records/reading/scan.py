@@ -11,7 +11,6 @@ from collections.abc import Generator, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple, Protocol
 
-from ktui import old_names_of
 from ktui.adapters.client.batches.aborted import Aborted
 from ktui.adapters.client.batches.compiled_reader import (
     Raw,
@@ -282,6 +281,3 @@ def _timestamp_type(batch: RecordBatch) -> TimestampType:
     if batch.magic == 0:
         return TimestampType.NONE
     return TimestampType.LOG_APPEND if batch.has_log_append_time else TimestampType.CREATE
-
-
-__getattr__ = old_names_of(__name__)

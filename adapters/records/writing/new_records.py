@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from ktui import old_names_of
 from ktui.frozen import frozen
 
 Header = tuple[str, bytes | None]
@@ -48,6 +47,3 @@ class ProduceResult:
 
 
 NOTHING_LANDED = ProduceResult(0, None, None)
-
-
-__getattr__ = old_names_of(__name__)

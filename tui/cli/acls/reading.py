@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Any
 
-from ktui import old_names_of
 from ktui.adapters.acls.evaluate import AccessVerdict, verdicts
 from ktui.adapters.acls.hosts import cluster_supports_cidr
 from ktui.adapters.acls.model import AclEntry, ResourceKind
@@ -96,6 +95,3 @@ def verdict_document(operation: str, verdict: AccessVerdict) -> dict[str, Any]:
 
 def _match_all(_: str) -> bool:
     return True
-
-
-__getattr__ = old_names_of(__name__)

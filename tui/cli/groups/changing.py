@@ -7,7 +7,6 @@ from typing import Any
 
 import click
 
-from ktui import old_names_of
 from ktui.adapters.changes.groups.coordinators import group_there, may_have_more, refuse_hidden
 from ktui.adapters.changes.groups.offsets_file import offsets_text, read_offsets
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget, parse_only, reset_to_file
@@ -143,6 +142,3 @@ async def export_offsets(target: ConnectionConfig, groups: Sequence[str], topics
             }
     print_lines(map(safe, offsets_text(by_group).split("\n")[:-1]))
     return code
-
-
-__getattr__ = old_names_of(__name__)

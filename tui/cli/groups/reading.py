@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui import old_names_of
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.availability import FAULT, Availability
@@ -66,6 +65,3 @@ async def describe_groups(
         return Exit.NO_CONNECTION
     is_hidden = any(detail.is_partial for detail in details.values())
     return Exit.REFUSED if missing or is_hidden else Exit.DONE
-
-
-__getattr__ = old_names_of(__name__)

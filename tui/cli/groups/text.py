@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from ktui import old_names_of
 from ktui.adapters.acls.model import exact
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
 from ktui.adapters.groups.judgement import has_members
@@ -59,6 +58,3 @@ def _indented_table(
 
 def _match_all(_: str) -> bool:
     return True
-
-
-__getattr__ = old_names_of(__name__)

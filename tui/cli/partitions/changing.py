@@ -9,7 +9,6 @@ from typing import Any
 
 import click
 
-from ktui import old_names_of
 from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
@@ -134,6 +133,3 @@ def _expand_topics(requested: ChosenPartitions, keys: Iterable[TopicPartition]) 
         if not requested.get(topic):
             chosen[topic] = (*chosen.get(topic, ()), index)
     return chosen
-
-
-__getattr__ = old_names_of(__name__)

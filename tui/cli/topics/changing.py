@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ktui import old_names_of
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.spec import DeleteTopic
@@ -99,6 +98,3 @@ def _impact_lines(plan: Plan) -> list[str]:
         f"size {size_in_words(impact.size_bytes)}  on cluster {safe(plan.cluster_id or '?')}"
     ]
     return lines + [f"  {safe(warning)}" for warning in plan.warnings]
-
-
-__getattr__ = old_names_of(__name__)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ktui import old_names_of
 from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, partitions
@@ -100,6 +99,3 @@ def config_document(value: ConfigValue) -> Json:
         "source": str(value.source),
         "sensitive": value.is_sensitive,
     }
-
-
-__getattr__ = old_names_of(__name__)

@@ -6,7 +6,6 @@ from collections.abc import AsyncIterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING
 
-from ktui import old_names_of
 from ktui.adapters.changes.operations.produce import HEADERS, KEY, PARTITION, Produce
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError
@@ -117,6 +116,3 @@ def _input_specs(
         line_of(HEADERS),
         line_of(PARTITION, hint=f"{PARTITION.hint}{range_hint}"),
     )
-
-
-__getattr__ = old_names_of(__name__)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.acls.evaluate import OPERATIONS, AccessAnswer, AccessVerdict, verdicts
 from ktui.adapters.acls.model import (
     ANY_HOST,
@@ -166,6 +165,3 @@ def absence(error: Exception | None, *, no_authorizer: bool, what: str) -> str:
     if error is not None:
         return f"{what} could not be read: {safe(str(error))}."
     return "Loading…"
-
-
-__getattr__ = old_names_of(__name__)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ktui import old_names_of
 from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.acls.questions import fetch_acls
 from ktui.tui.actions.selected import Selection
@@ -55,6 +54,3 @@ class AclsView(AccessView[AclEntry]):
         """Return the ACL under the cursor as the selection."""
         key = self.table.cursor_key
         return Selection(thing=RuleHere(key) if isinstance(key, AclEntry) else None)
-
-
-__getattr__ = old_names_of(__name__)

@@ -9,7 +9,6 @@ from collections.abc import Callable, Hashable, Sequence
 from math import inf
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.acls.model import exact
 from ktui.adapters.common.steps import sorted_in_steps
 from ktui.adapters.groups.model import GroupDetail, GroupListed, LagStatus
@@ -185,6 +184,3 @@ def kept(
             yield
         groups = [group for label in sorted(by_label) for group in by_label[label]]
     return groups[::-1] if is_reversed else groups
-
-
-__getattr__ = old_names_of(__name__)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING
 
-from ktui import old_names_of
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
@@ -110,6 +109,3 @@ async def _fetch_running_reassignments(cluster: Cluster) -> Running:
 def _selected_broker_id(chosen: Selection) -> int | None:
     found = chosen.one(BrokerHere)
     return None if found is None else found.id
-
-
-__getattr__ = old_names_of(__name__)

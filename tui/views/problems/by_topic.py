@@ -6,7 +6,6 @@ from collections.abc import Hashable
 from dataclasses import field
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic, TopicMap
@@ -115,6 +114,3 @@ def _describe_worst_partition(topic: Topic, states: BrokerStates) -> tuple[Run, 
         Run(f"{in_sync} of {len(worst.replicas)}"),
         consequence(worst, health_class, states, topic.name),
     )
-
-
-__getattr__ = old_names_of(__name__)

@@ -9,7 +9,6 @@ from functools import cached_property
 from itertools import accumulate
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.health import ALL_WELL, PartitionClass
 from ktui.adapters.cluster.partitions import partition_at
@@ -174,6 +173,3 @@ class ProblemRows:
 
     def index_of(self, key: Hashable) -> int | None:
         return self.problems.row_of(key) if isinstance(key, tuple) and len(key) == 2 else None
-
-
-__getattr__ = old_names_of(__name__)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.changes.operations.delete_schema import DeleteSchemaOperation
 from ktui.adapters.changes.operations.set_compatibility import SetCompatibilityOperation
 from ktui.adapters.common.errors import ConfigError
@@ -43,6 +42,3 @@ def _registry_and_subject(app: DialogHost, chosen: Selection) -> tuple[SubjectRe
         raise ConfigError(NONE_HERE)
     registry = SubjectRegistry(settings.schema_registry, TIMEOUT_S, settings.via, settings.registry_trust)
     return registry, subject.name
-
-
-__getattr__ = old_names_of(__name__)

@@ -11,7 +11,6 @@ from textual.message import Message
 from textual.timer import Timer
 from textual.widget import Widget
 
-from ktui import old_names_of
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.records.filters.filter import EVERYTHING, Filter
 from ktui.adapters.records.filters.filter_text import parse_filter
@@ -429,6 +428,3 @@ class TailView(View):
     async def _export(self, snapshot: TailSnapshot) -> None:
         """Export the listed records to a file and report the result."""
         self.post_message(Say(await export(snapshot.window, self._topic, self.decoder, self.state.now())))
-
-
-__getattr__ = old_names_of(__name__)

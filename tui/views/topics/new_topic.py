@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
 from ktui.adapters.changes.spec import CreateTopic
 from ktui.adapters.cluster.model import ClusterSnapshot
@@ -43,6 +42,3 @@ def check(typed: Mapping[str, str], snapshot: ClusterSnapshot) -> dict[str, str]
 def _effective_values(typed: Mapping[str, str]) -> Mapping[str, str]:
     """Clear the prefilled partition count and replication factor if a manual replica assignment was typed."""
     return {**typed, "partitions": "", "replication_factor": ""} if typed["assignment"].strip() else typed
-
-
-__getattr__ = old_names_of(__name__)
