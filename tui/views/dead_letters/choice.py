@@ -30,7 +30,7 @@ class DeadLetterTopics(TopicsView):
     )
     KEYS: ClassVar[Mapping[str, str]] = {"open": "causes", "filter": "filter", "sort": "sort"}
 
-    def _holds(self) -> Callable[[Topic], bool]:
+    def _build_predicate(self) -> Callable[[Topic], bool]:
         """Return a predicate that accepts possible dead-letter topics that match the name filter."""
         matches = self.name_filter.matches
         connector_topics = {connector.dead_letters for connector in self.state.connectors.connectors or ()}
@@ -40,7 +40,7 @@ class DeadLetterTopics(TopicsView):
 
     def show_place(self, place: Place) -> None:
         """Show the list, and select its topics again in case the connectors have changed."""
-        self._kept_for = None  # More connectors may have been loaded since the last visit.
+        self._selector_key = None  # More connectors may have been loaded since the last visit.
         super().show_place(place)
 
     def title(self) -> Line:

@@ -96,7 +96,7 @@ class TopicsView(DetailedTableView):
         self._last_writes = LastWriteReader(state, self, self.update_view)
         self._newest = NewestRecords(state, self, self._tell)
         self._selector: TopicsKept | None = None
-        self._kept_for: Hashable = None
+        self._selector_key: Hashable = None
         self._order: KeptOrder[OrderedTopics] = KeptOrder(state.monotonic)
         self._ordered_by = (state.rates, state.snapshot.sizes.by_topic)
         """The rates and sizes at the time of the last sort."""
@@ -224,7 +224,7 @@ class TopicsView(DetailedTableView):
             return ordered(topics, key, is_reversed=is_descending)
 
         revision = {"size": snapshot.sizes.revision, RATE: self.state.rates.revision}.get(column, 0)
-        cache_key = (self.sort, self._kept_for, self.state.rates.revision > 0)
+        cache_key = (self.sort, self._selector_key, self.state.rates.revision > 0)
         return (yield from self._order.order(cache_key, topics, revision, sort))
 
     def show_place(self, place: Place) -> None:
@@ -255,9 +255,9 @@ class TopicsView(DetailedTableView):
     def _topic_selector(self) -> TopicsKept | None:
         """Return the cached selector for the current filters, or None if no filter is active."""
         cache_key = (self.name_filter.text, self._is_hiding_internal, self._problems_only)
-        if cache_key != self._kept_for:
-            self._kept_for = cache_key
-            self._selector = None if cache_key == ("", False, False) else TopicsKept(self._holds())
+        if cache_key != self._selector_key:
+            self._selector_key = cache_key
+            self._selector = None if cache_key == ("", False, False) else TopicsKept(self._build_predicate())
         return self._selector
 
     @property
@@ -265,7 +265,7 @@ class TopicsView(DetailedTableView):
         """Return whether internal topics are currently left out of the list."""
         return self._hides_internal and self.name_filter.is_empty and not self._problems_only
 
-    def _holds(self) -> Callable[[Topic], bool]:
+    def _build_predicate(self) -> Callable[[Topic], bool]:
         """Return a function that tests whether a topic passes the name, internal and problems-only filters."""
         matches = self.name_filter.matches
         hides_internal, problems_only = self._is_hiding_internal, self._problems_only
