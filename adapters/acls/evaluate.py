@@ -16,6 +16,7 @@ from typing import Final
 from ktui.adapters.acls.hosts import host_matches, parse_cidr
 from ktui.adapters.acls.model import ALL, ANY_HOST, CLUSTER_NAME, AclEntry, Permission, ResourceKind
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 IMPLYING: Final = {
@@ -70,6 +71,7 @@ class AccessAnswer(StrEnum):
     """An ACL for a CIDR range decides, and it is unknown whether the brokers apply it to this client."""
 
 
+@method_aliases(sentence="explanation")
 @frozen
 class AccessVerdict:
     """An access decision and the ACLs behind it. It applies to any principal that is not a super user."""
@@ -81,7 +83,7 @@ class AccessVerdict:
     """The ACLs that would change the outcome for clients on certain hosts, if no host was given."""
 
     @property
-    def sentence(self) -> str:
+    def explanation(self) -> str:
         """Return a message that explains the decision and names the ACLs behind it."""
         deciding = "; ".join(entry.text for entry in self.decided_by)
         match self.answer:

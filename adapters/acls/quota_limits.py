@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, TypeVar
 
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _UNIT_FACTOR: Final = 1_000
 _UNITS: Final = ("B", "kB", "MB", "GB", "TB")
 
 
+@method_aliases(word="option_name")
 @frozen
 class Limit:
     """A type of client quota, such as the producer byte rate."""
@@ -26,7 +28,7 @@ class Limit:
     """Whether each broker enforces the quota separately."""
 
     @property
-    def word(self) -> str:
+    def option_name(self) -> str:
         """Return the name with hyphens instead of spaces, as used for command-line options."""
         return self.name.replace(" ", "-")
 

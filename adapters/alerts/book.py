@@ -10,6 +10,7 @@ from uuid import uuid4
 
 from ktui.adapters.alerts.model import Alert, Sighting
 from ktui.adapters.problems.model import Severity
+from ktui.aliases import method_aliases
 
 HEAL_S: Final = 60.0
 """How long a problem must be gone before its alert resolves. An earlier recurrence is the same alert."""
@@ -90,6 +91,7 @@ class _Cause:
 _FIELD_NAMES: Final = {kind: [item.name for item in fields(kind)] for kind in (Alert, _Cause)}
 
 
+@method_aliases(forget_told="prune_delivered", of="from_document", take="update", unhealed="active_alerts")
 class AlertBook:
     """A tracker that fires and resolves the alerts of one cluster, and records their delivery."""
 
@@ -117,12 +119,12 @@ class AlertBook:
         return [*self._ended, *(entry for cause in self._causes.values() for entry in cause.entries)]
 
     @property
-    def unhealed(self) -> list[Alert]:
+    def active_alerts(self) -> list[Alert]:
         """Return the firing alerts whose problem has not been confirmed gone."""
         causes = (cause for cause in self._causes.values() if cause.well_from is None)
         return [entry.alert for cause in causes for entry in cause.entries]
 
-    def take(self, sightings: Iterable[Sighting], is_seen_well: IsSeenWell, now: float) -> list[Alert]:
+    def update(self, sightings: Iterable[Sighting], is_seen_well: IsSeenWell, now: float) -> list[Alert]:
         """Update the tracker with the problems observed now, and return the alerts that fire or resolve as a result."""
         seen = {sighting.cause: sighting for sighting in sightings}
         self._forget_absent(now)
@@ -169,7 +171,7 @@ class AlertBook:
                 self._drop(name)
         return changed
 
-    def forget_told(self, receivers: Collection[str], now: float) -> None:
+    def prune_delivered(self, receivers: Collection[str], now: float) -> None:
         """Drop resolved alerts once all of these receivers have them and they are no longer repeated."""
         retained = [
             entry
@@ -340,7 +342,7 @@ class AlertBook:
         }
 
     @classmethod
-    def of(cls, cluster: str, document: Any) -> AlertBook:
+    def from_document(cls, cluster: str, document: Any) -> AlertBook:
         """Restore a tracker from the output of `document()`.
 
         Raises LookupError, TypeError, ValueError or AttributeError if the document is malformed.

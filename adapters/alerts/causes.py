@@ -102,11 +102,11 @@ def sightings(picture: ClusterPicture, annotate: Annotate) -> Iterator[Sighting]
     }
     sink_groups = {
         connector.key: connector.group
-        for connector in picture.connectors.in_trouble
+        for connector in picture.connectors.unhealthy
         if connector.group is not None
     }
     for problem in picture.problems.problems:
-        if problem.colours and problem.kind in HOLDS_S:
+        if problem.affects_health and problem.kind in HOLDS_S:
             about, is_broker_down = problem.about, problem.kind in _BROKER_KINDS
             sink_group = sink_groups.get(about.connector or "")
             yield Sighting(

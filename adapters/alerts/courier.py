@@ -17,6 +17,7 @@ from ktui.adapters.alerts.documents import fingerprint
 from ktui.adapters.alerts.model import Alert
 from ktui.adapters.alerts.receivers import AlertRefused, NotDelivered, Receiver
 from ktui.adapters.common import daemon_thread
+from ktui.aliases import method_aliases
 
 REPEAT_S: Final = 60.0
 """The interval for resending all alerts, because a restarted Alertmanager has lost them."""
@@ -32,6 +33,7 @@ LAST_S: Final = 3.0
 """How long the watcher waits at shutdown for an alert in flight, which it would otherwise send again."""
 
 
+@method_aliases(owed="undelivered")
 class Courier:
     """A task that delivers a tracker's alerts to one receiver, with retries and backoff.
 
@@ -52,7 +54,7 @@ class Courier:
         """The number of rejections of each undelivered alert, by fingerprint."""
 
     @property
-    def owed(self) -> list[Entry]:
+    def undelivered(self) -> list[Entry]:
         """Return the entries whose current state this receiver has not accepted yet."""
         return [entry for entry in self._tracker.entries if entry.is_owed_to(self.receiver.id)]
 
@@ -85,8 +87,8 @@ class Courier:
         """
         if not self.receiver.wants_all:
             await self._deliver_changes()
-        elif self.owed or time.monotonic() - self._all_sent_at >= REPEAT_S:
-            owed, self._all_sent_at = set(self.owed), -inf
+        elif self.undelivered or time.monotonic() - self._all_sent_at >= REPEAT_S:
+            owed, self._all_sent_at = set(self.undelivered), -inf
             entries = [
                 entry
                 for entry in self._tracker.entries
@@ -156,7 +158,7 @@ class Courier:
 
         Otherwise a few alerts that are always rejected would use up every round.
         """
-        fingerprints = {entry: fingerprint(entry.alert) for entry in self.owed}
+        fingerprints = {entry: fingerprint(entry.alert) for entry in self.undelivered}
         self._refusals = Counter({key: self._refusals[key] for key in fingerprints.values()})
         return sorted(fingerprints, key=lambda entry: self._refusals[fingerprints[entry]])
 

@@ -110,7 +110,7 @@ class WebReceiver(Receiver):
                 # Unlike other clients, this one never gives up on its credentials, because the user would not
                 # notice.
                 self._tries.refusals = min(self._tries.refusals, 1)
-                self._tries.refused()
+                self._tries.record_rejection()
             raise (AlertRefused if error.code < 500 else NotDelivered)(_describe_status(error.code)) from None
         except (OSError, http.client.HTTPException, UnicodeError) as error:
             cause = error.reason if isinstance(error, urllib.error.URLError) else error
@@ -121,7 +121,7 @@ class WebReceiver(Receiver):
                 )
                 raise NotDelivered(message) from None
             raise NotDelivered(reason_of(cause)) from None
-        self._tries.accepted()
+        self._tries.record_success()
 
 
 def _describe_status(code: int) -> str:

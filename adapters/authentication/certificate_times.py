@@ -11,6 +11,7 @@ from datetime import UTC, datetime
 from typing import Final
 
 from ktui.adapters.authentication.security import TlsSettings
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _DAY_S: Final = 86_400
@@ -24,6 +25,7 @@ _TIME_FORMATS: Final = {0x17: "%y%m%d%H%M%SZ", 0x18: "%Y%m%d%H%M%SZ"}
 """The formats of UTCTime and GeneralizedTime by ASN.1 tag (RFC 5280, 4.1.2.5)."""
 
 
+@method_aliases(sentence="describe")
 @frozen
 class Lifetime:
     """The validity period of a certificate, with both bounds in seconds since the epoch."""
@@ -57,7 +59,7 @@ class Lifetime:
             (self.ends - self.begins) * _FINAL_FRACTION * _CRITICAL_WINDOW_S / _WARNING_WINDOW_S,
         )
 
-    def sentence(self, now: float) -> str:
+    def describe(self, now: float) -> str:
         """Return a phrase such as `expires in 4 days, on 2026-11-29`, `expired on …` or `is not valid before …`."""
         if self.is_early(now):
             return f"is not valid before {datetime.fromtimestamp(self.begins, UTC).date().isoformat()}"

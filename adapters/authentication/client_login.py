@@ -67,7 +67,7 @@ def login_of(properties: PropertyValues) -> PasswordLogin | OAuthLogin | AwsLogi
             f"required for {mechanism}. Copy the login module entry from your JAAS file (the one named in "
             "KAFKA_OPTS) into this property"
         )
-        raise properties.bad(_JAAS, reason)
+        raise properties.error(_JAAS, reason)
     options = _jaas_options(properties, mechanism, _MODULES[mechanism])
     if mechanism is Mechanism.OAUTHBEARER:
         if (properties.text(_HANDLER) or "").endswith(f".{_AWS_HANDLER}"):
@@ -76,7 +76,7 @@ def login_of(properties: PropertyValues) -> PasswordLogin | OAuthLogin | AwsLogi
     if mechanism is Mechanism.GSSAPI:
         return _parse_kerberos_login(properties, options)
     if options.get("tokenauth", "").lower() == "true":
-        raise properties.bad(_JAAS, "delegation tokens (tokenauth) are not supported")
+        raise properties.error(_JAAS, "delegation tokens (tokenauth) are not supported")
     return PasswordLogin(
         mechanism,
         username=_required_option(properties, options, "username"),
@@ -88,7 +88,7 @@ def _parse_mechanism(properties: PropertyValues) -> Mechanism:
     """Return the value of `sasl.mechanism`. Raises ConfigError if it is missing or unsupported."""
     name = properties.text(_MECHANISM)
     if name is None:
-        raise properties.bad(
+        raise properties.error(
             _MECHANISM,
             f"not set (Java clients default to GSSAPI); set it to one of {', '.join(Mechanism)}",
         )
@@ -106,10 +106,10 @@ def _jaas_options(properties: PropertyValues, mechanism: str, expected_module: s
     try:
         module: LoginModule = parse_jaas(text)
     except ConfigError as error:
-        raise properties.bad(_JAAS, str(error)) from None
+        raise properties.error(_JAAS, str(error)) from None
     if module.short_name != expected_module:
         reason = f"{module.short_name} cannot be used with sasl.mechanism {mechanism}, which requires {expected_module}"
-        raise properties.bad(_JAAS, reason)
+        raise properties.error(_JAAS, reason)
     return module.options
 
 
@@ -117,7 +117,7 @@ def _required_option(properties: PropertyValues, options: Mapping[str, str], opt
     """Return the value of a JAAS option. Raises ConfigError if it is missing or empty."""
     value = options.get(option)
     if not value:
-        raise properties.bad(_JAAS, f"the option {option} is missing")
+        raise properties.error(_JAAS, f"the option {option} is missing")
     return value
 
 
@@ -127,10 +127,10 @@ def _parse_kerberos_login(properties: PropertyValues, options: Mapping[str, str]
         reason = (
             "GSSAPI requires a Kerberos library and an optional dependency; install 'kafka-ktui[kerberos]'"
         )
-        raise properties.bad(_MECHANISM, reason)
+        raise properties.error(_MECHANISM, reason)
     service = properties.text(_SERVICE) or options.get("serviceName")
     if not service:
-        raise properties.bad(_SERVICE, "required for GSSAPI; the value is usually kafka")
+        raise properties.error(_SERVICE, "required for GSSAPI; the value is usually kafka")
     return KerberosLogin(
         service,
         keytab=_required_option(properties, options, "keyTab")
@@ -147,11 +147,11 @@ def _parse_aws_login(properties: PropertyValues, key: str, options: Mapping[str,
     Raises ConfigError if the signer is not installed or an option is unsupported.
     """
     if find_spec(_AWS_PACKAGE) is None:
-        raise properties.bad(
+        raise properties.error(
             key, "AWS IAM authentication requires an optional dependency; install 'kafka-ktui[msk-iam]'"
         )
     if "awsRoleExternalId" in options or "awsRoleAccessKeyId" in options:
-        raise properties.bad(
+        raise properties.error(
             _JAAS,
             "awsRoleExternalId and awsRoleAccessKeyId are not supported; use an AWS profile instead",
         )
@@ -167,16 +167,18 @@ def _parse_oauth_login(properties: PropertyValues, options: Mapping[str, str]) -
     url = properties.text(_TOKEN_URL)
     if url is None:
         _reject_unsupported_oauth(properties, options)
-        raise properties.bad(_TOKEN_URL, "required for OAUTHBEARER; set it to the URL of the token endpoint")
+        raise properties.error(
+            _TOKEN_URL, "required for OAUTHBEARER; set it to the URL of the token endpoint"
+        )
     scheme = urllib.parse.urlsplit(url).scheme
     if scheme not in ("https", "http", "file"):
-        raise properties.bad(_TOKEN_URL, "must be an https, http or file URL")
+        raise properties.error(_TOKEN_URL, "must be an https, http or file URL")
     client_id = properties.text(_CLIENT_ID) or options.get("clientId", "")
     secret = properties.text(_CLIENT_SECRET) or options.get("clientSecret", "")
     assertion = properties.text(_ASSERTION)
     if scheme != "file" and not assertion and not (client_id and secret):
         _reject_unsupported_oauth(properties, options)
-        raise properties.bad(_JAAS, "the options clientId and clientSecret are missing")
+        raise properties.error(_JAAS, "the options clientId and clientSecret are missing")
     extensions = [
         (name.removeprefix(_EXTENSION_PREFIX), value)
         for name, value in options.items()
@@ -204,13 +206,13 @@ def _reject_unsupported_oauth(properties: PropertyValues, options: Mapping[str, 
     for key, known in ((_HANDLER, (_DEFAULT_HANDLER,)), (_RETRIEVER, _RETRIEVERS)):
         name = _simple_class_name(properties.text(key))
         if name and name not in known:
-            raise properties.bad(key, f"{name} is not supported; use {known[-1]} or remove the property")
+            raise properties.error(key, f"{name} is not supported; use {known[-1]} or remove the property")
     if properties.text(_SIGNING_KEY) and not properties.text(_ASSERTION):
-        raise properties.bad(
+        raise properties.error(
             _SIGNING_KEY, f"ktui cannot sign assertions; provide a signed assertion with {_ASSERTION}"
         )
     if any(name.startswith("unsecuredLogin") for name in options):
-        raise properties.bad(_JAAS, "unsecured tokens (unsecuredLogin…) are not supported")
+        raise properties.error(_JAAS, "unsecured tokens (unsecuredLogin…) are not supported")
 
 
 def _simple_class_name(name: str | None) -> str:

@@ -37,7 +37,7 @@ def _should_verify_host_name(properties: PropertyValues) -> bool:
         return False
     algorithm = properties.text(_HOST_CHECK) or "https"
     if algorithm.lower() != "https":
-        raise properties.bad(_HOST_CHECK, f"must be https or empty, not {algorithm!r}")
+        raise properties.error(_HOST_CHECK, f"must be https or empty, not {algorithm!r}")
     return True
 
 
@@ -57,7 +57,7 @@ def _load_client_identity(properties: PropertyValues) -> Secret | None:
         return Secret(store) if store is not None else None
     if chain is None or key is None:
         missing, given = (_CHAIN, _KEY) if chain is None else (_KEY, _CHAIN)
-        raise properties.bad(missing, f"required when {given} is set")
+        raise properties.error(missing, f"required when {given} is set")
     key_pem = normal_pem(key, properties.where(_KEY))
     return Secret(key_pem + checked_pem(chain, properties.where(_CHAIN), StorePurpose.TRUST))
 

@@ -14,6 +14,7 @@ from typing import Final
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectStep, LoginHeldBack, LoginRefused
 from ktui.adapters.common.login_tries import MOST_TRIES, Clock, LoginTries
+from ktui.aliases import method_aliases
 
 PATIENCE_S: Final = 2.0
 """The longest time that a broker which hangs during authentication delays the others."""
@@ -23,6 +24,7 @@ know the user.
 """
 
 
+@method_aliases(forget="reset", tried="authenticate", wish="retry_now")
 class ClusterLogins:
     """A limiter that decides which brokers may be sent the credentials, and when.
 
@@ -40,9 +42,9 @@ class ClusterLogins:
         """The number of successful attempts in the current burst."""
         self._attempt_finished = asyncio.Event()
         """Set whenever an attempt finishes."""
-        self.forget()
+        self.reset()
 
-    def forget(self) -> None:
+    def reset(self) -> None:
         """Clear all backoffs and past results, because the credentials have changed."""
         self._cluster_backoff = LoginTries(self._clock)
         self._broker_backoffs: dict[Address, LoginTries] = {}
@@ -67,11 +69,11 @@ class ClusterLogins:
         """Return the seconds left in the cluster-wide backoff, or 0 if there is none."""
         return 0.0 if self._is_isolated_rejection else self._cluster_backoff.wait_s
 
-    def wish(self) -> None:
+    def retry_now(self) -> None:
         """End all backoffs, so that the next attempt is made immediately."""
         self._refused_by.clear()
         for backoff in (self._cluster_backoff, *self._broker_backoffs.values()):
-            backoff.wish()
+            backoff.retry_now()
 
     def check(self, address: Address) -> None:
         """Raise LoginHeldBack if attempts on this broker are currently backed off.
@@ -92,7 +94,7 @@ class ClusterLogins:
         refusal = broker_refusal or list(self._refusals.values())[-1]
         return LoginHeldBack(refusal.address, refusal.step, refusal.reason)
 
-    async def tried(
+    async def authenticate(
         self, address: Address, log_in: Callable[[], Awaitable[None]], *, may_be_wrong: Callable[[], bool]
     ) -> None:
         """Wait for a turn, then call `log_in` and record the result.
@@ -144,7 +146,7 @@ class ClusterLogins:
         finally:
             self._in_flight -= 1
         self._broker_backoffs.pop(address, None)
-        self._cluster_backoff.accepted()
+        self._cluster_backoff.record_success()
         self._refused_by.clear()
         self._accepted_by.add(address)
 
@@ -154,9 +156,9 @@ class ClusterLogins:
         self._refusals.pop(address, None)
         self._refusals[address] = refusal
         self._refused_by.add(address)
-        self._cluster_backoff.refused()
+        self._cluster_backoff.record_rejection()
         broker_backoff = self._broker_backoffs.setdefault(address, LoginTries(self._clock))
-        broker_backoff.refused(0.0 if self._accepted_by else _UNPROVEN_BACKOFF_S)
+        broker_backoff.record_rejection(0.0 if self._accepted_by else _UNPROVEN_BACKOFF_S)
 
     @property
     def _is_isolated_rejection(self) -> bool:

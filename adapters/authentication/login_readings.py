@@ -9,19 +9,22 @@ from typing import Protocol, TypeVar
 
 from ktui.adapters.authentication.security import PasswordLogin, Security
 from ktui.adapters.common.errors import LoginHeldBack, LoginRefused
+from ktui.aliases import method_aliases
 
 T = TypeVar("T")
 
 
+@method_aliases(try_other_reading="allow_other_encoding")
 class HasSecurity(Protocol):
     """An object that authenticates with the current value of its `security` attribute."""
 
     security: Security
 
-    def try_other_reading(self) -> None:
+    def allow_other_encoding(self) -> None:
         """Lift the backoff, so that the rejection of one decoding of the credentials does not delay the other."""
 
 
+@method_aliases(accepted="authenticate")
 class LoginReadings:
     """A resolver that finds which of two decodings of the credentials is right.
 
@@ -35,7 +38,7 @@ class LoginReadings:
         self._attempt_lock = asyncio.Lock()
         self._has_tried_both = False
 
-    async def accepted(self, attempt: Callable[[], Awaitable[T]]) -> T:
+    async def authenticate(self, attempt: Callable[[], Awaitable[T]]) -> T:
         """Run `attempt`, switching to the other decoding of the credentials if it is rejected, and return its result.
 
         Propagates errors from `attempt`. Raises LoginRefused if no decoding is accepted.
@@ -51,11 +54,11 @@ class LoginReadings:
                 except LoginRefused:
                     if self._ambiguous_login() is not login:  # The credentials were reloaded in the meantime.
                         raise
-                    self._use_login(login.exchanged())
+                    self._use_login(login.swap_encodings())
                     if self._has_tried_both:
                         raise
                     self._has_tried_both = True
-                    self._holder.try_other_reading()
+                    self._holder.allow_other_encoding()
                 else:
                     self._use_login(replace(login, other=None))
                     return result

@@ -10,12 +10,14 @@ from typing import Final
 from ktui.adapters.authentication.security import PasswordLogin, Security
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.login_tries import Clock
+from ktui.aliases import method_aliases
 
 LOOK_S: Final = 5.0
 """The minimum time between two reloads."""
 log = logging.getLogger(__name__)
 
 
+@method_aliases(renewed="reload", wish="retry_now")
 class LoginRereading:
     """A rate-limited reloader of credentials. Concurrent callers share one reload."""
 
@@ -26,11 +28,11 @@ class LoginRereading:
         self._pending_reload: asyncio.Future[Security | Exception] | None = None
         """The reload in progress, which may outlast the caller that started it."""
 
-    def wish(self) -> None:
+    def retry_now(self) -> None:
         """Allow an immediate reload at the user's request, even one that runs a command to get the secret."""
         self._is_requested = True
 
-    async def renewed(self, before: Security) -> Security | None:
+    async def reload(self, before: Security) -> Security | None:
         """Reload the security settings, and return them if the credentials have changed.
 
         Returns None if they are unchanged or unreadable, or if it is too early to reload.

@@ -8,10 +8,12 @@ from typing import TypeVar
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry, plain_key, plain_value, trimmed
+from ktui.aliases import method_aliases
 
 E = TypeVar("E", bound=StrEnum)
 
 
+@method_aliases(bad="error")
 class PropertyValues:
     """The entries of one properties file, with typed accessors. `what` names the file in errors."""
 
@@ -28,7 +30,7 @@ class PropertyValues:
         if entry is None or not trimmed(entry.value):
             return None
         if "${" in entry.value and "config.providers" in self._entries:
-            raise self.bad(key, "config providers (${…}) are not supported; use the literal value")
+            raise self.error(key, "config providers (${…}) are not supported; use the literal value")
         return plain_value(entry, self.where(key))
 
     def is_empty(self, key: str) -> bool:
@@ -40,7 +42,7 @@ class PropertyValues:
         """Return a boolean property, which defaults to false. Raises ConfigError for any other value."""
         value = (self.text(key) or "false").lower()
         if value not in ("true", "false"):
-            raise self.bad(key, f"must be true or false, not {value!r}")
+            raise self.error(key, f"must be true or false, not {value!r}")
         return value == "true"
 
     def one_of(self, key: str, choices: type[E], default: E) -> E:
@@ -53,13 +55,13 @@ class PropertyValues:
         try:
             return choices(value.upper())
         except ValueError:
-            raise self.bad(key, f"{value!r} is not one of {', '.join(choices)}") from None
+            raise self.error(key, f"{value!r} is not one of {', '.join(choices)}") from None
 
     def where(self, key: str) -> str:
         """Return `FILE: line 3: key` as a prefix for error messages, without the line if it is unknown."""
         entry = self._entries.get(key)
         return f"{self.what}: line {entry.line}: {key}" if entry and entry.line else f"{self.what}: {key}"
 
-    def bad(self, key: str, reason: str) -> ConfigError:
+    def error(self, key: str, reason: str) -> ConfigError:
         """Build a ConfigError that names the file, line and key."""
         return ConfigError(f"{self.where(key)}: {reason}")

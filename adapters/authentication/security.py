@@ -9,6 +9,7 @@ from typing import Final
 
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.routes.route import Route
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 
@@ -39,6 +40,7 @@ class Mechanism(StrEnum):
     GSSAPI = "GSSAPI"
 
 
+@method_aliases(exchanged="swap_encodings")
 @frozen
 class PasswordLogin:
     """A username and password for SASL PLAIN or SCRAM."""
@@ -49,7 +51,7 @@ class PasswordLogin:
     other: PasswordLogin | None = field(default=None, repr=False)
     """The same credentials decoded as ISO-8859-1, the way Java reads the file, if that gives a different result."""
 
-    def exchanged(self) -> PasswordLogin:
+    def swap_encodings(self) -> PasswordLogin:
         """Return a copy in which the alternative decoding is primary and this one is the alternative."""
         return self if self.other is None else replace(self.other, other=replace(self, other=None))
 

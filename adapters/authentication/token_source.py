@@ -14,6 +14,7 @@ from ktui.adapters.authentication.security import AwsLogin, OAuthLogin, Security
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.routes.route import Route
+from ktui.aliases import method_aliases
 
 _CACHED_FRACTION: Final = 0.8
 FAILURE_HOLDS_S: Final = 10.0
@@ -40,6 +41,7 @@ def _endpoint_tls_settings(security: Security) -> TlsSettings:
     return TlsSettings(trusted=tls.trusted, source=tls.source)
 
 
+@method_aliases(forget="invalidate", wish="retry_now")
 class TokenSource:
     """A cache for one token, refreshed before it expires. Concurrent callers share one fetch on a daemon thread."""
 
@@ -78,11 +80,11 @@ class TokenSource:
             raise self._as_token_error(outcome)
         return outcome[0]
 
-    def forget(self) -> None:
+    def invalidate(self) -> None:
         """Discard the cached token after a broker rejects it, so that the next call fetches a new one."""
         self._token = None
 
-    def wish(self) -> None:
+    def retry_now(self) -> None:
         """Discard the cached failure, so that the next call fetches a token immediately."""
         self._failure = None
 

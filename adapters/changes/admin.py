@@ -80,7 +80,7 @@ class AdminClient(Protocol):
     async def identity(self) -> Identity:
         """Fetch the cluster's current ID, mode and active brokers. The result is never cached."""
 
-    async def rights(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
+    async def authorized_operations(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
         """Return the operations that the principal may perform on a resource.
 
         Returns None if the broker does not report them or the resource does not exist.
@@ -89,10 +89,10 @@ class AdminClient(Protocol):
     async def topic(self, name: str) -> TopicDescription | None:
         """Describe a topic, or return None if it does not exist. Raises AuthorizationError without Describe on it."""
 
-    async def topics_named(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
+    async def describe_topics(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
         """Describe several topics, omitting those that do not exist or that the principal may not describe."""
 
-    async def views(self, name: str) -> Sequence[TopicDescription | None]:
+    async def describe_on_brokers(self, name: str) -> Sequence[TopicDescription | None]:
         """Return the topic as each of several brokers describes it, with None for a broker that does not know it.
 
         The result has at least one entry.

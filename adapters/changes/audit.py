@@ -23,6 +23,7 @@ import platformdirs
 from ktui.adapters.changes.change import Subject
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.common.errors import GuardRefused
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _FILE_MODE: Final = 0o600
@@ -55,6 +56,7 @@ class Intent:
     """The ID that links the result line to the intent line."""
 
 
+@method_aliases(intent="write_intent", refused="write_refusal", result="write_result")
 class Audit:
     """A writer that appends to the audit log. Its methods block until the line is on disk."""
 
@@ -62,7 +64,7 @@ class Audit:
         self.path = path
         self._now = now or (lambda: datetime.now(UTC))
 
-    def intent(self, intent: Intent) -> None:
+    def write_intent(self, intent: Intent) -> None:
         """Log a change that is about to be sent.
 
         Raises `GuardRefused` if the line cannot be written, in which case the change must not be made.
@@ -75,7 +77,7 @@ class Audit:
                 f"Cannot write to the audit log {self.path} ({_describe_os_error(error)}). Nothing was changed.",
             ) from error
 
-    def result(self, intent: Intent, outcome: str, detail: str) -> str | None:
+    def write_result(self, intent: Intent, outcome: str, detail: str) -> str | None:
         """Log the outcome of a change.
 
         If the line cannot be written, return a warning instead of raising, because the change has already been
@@ -89,7 +91,7 @@ class Audit:
             )
         return None
 
-    def refused(self, intent: Intent, detail: str) -> None:
+    def write_refusal(self, intent: Intent, detail: str) -> None:
         """Log an attempt that a guard refused, ignoring write errors."""
         with contextlib.suppress(OSError):
             self._append(

@@ -7,6 +7,7 @@ from enum import StrEnum
 from typing import Final
 
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 CLUSTER_RESOURCE: Final = "kafka-cluster"
@@ -93,6 +94,7 @@ class Need:
         return " or ".join(right.text for right in self.any_of)
 
 
+@method_aliases(on="requirements_for")
 @frozen
 class Grant:
     """An ACL operation that a change requires on each affected resource of one type."""
@@ -108,7 +110,7 @@ class Grant:
         own = f"{self.operation} on {self.kind.value.title()}"
         return f"{own}, or {self.operation} on Cluster" if self.or_on_cluster else own
 
-    def on(self, names: Iterable[str]) -> tuple[Need, ...]:
+    def requirements_for(self, names: Iterable[str]) -> tuple[Need, ...]:
         """Return the requirement for each named resource, or a single requirement if the resource is the cluster."""
         if self.kind is SubjectKind.CLUSTER:
             return (Need.cluster(self.operation),)
@@ -139,6 +141,7 @@ class ConfirmKind(StrEnum):
     """The user types a phrase that names the action and the number of resources."""
 
 
+@method_aliases(fault="rejection_reason", has_blanks_at_ends="has_surrounding_spaces")
 @frozen
 class Confirmation:
     """The confirmation that a change requires. `expected` is the exact text to type, or empty if there is none."""
@@ -157,11 +160,11 @@ class Confirmation:
         return Confirmation(ConfirmKind.PHRASE, expected)
 
     @property
-    def has_blanks_at_ends(self) -> bool:
+    def has_surrounding_spaces(self) -> bool:
         """Return whether the expected text starts or ends with whitespace, which is invisible but must be typed."""
         return self.expected != self.expected.strip()
 
-    def fault(self, typed: str | None) -> str | None:
+    def rejection_reason(self, typed: str | None) -> str | None:
         """Return a clause that says why the typed text does not confirm the change, or None if it does."""
         if self.kind is ConfirmKind.NONE or typed == self.expected:
             return None

@@ -18,6 +18,7 @@ from ktui.adapters.common.errors import (
     WrongCluster,
 )
 from ktui.adapters.common.topic_patterns import matches, matches_as_regex
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 
@@ -70,6 +71,7 @@ class GuardedChange:
     """The topics that the change affects."""
 
 
+@method_aliases(of="from_config", protecting="protecting_pattern", standing="refusals")
 @frozen
 class Guard:
     """The safeguards of a connection: read-only mode, the lock, the expected cluster ID and protected topics.
@@ -84,13 +86,16 @@ class Guard:
     lock: Lock = field(default_factory=lambda: Lock(is_locked=False))
 
     @staticmethod
-    def of(target: ConnectionConfig, lock: Lock | None = None) -> Guard:
+    def from_config(target: ConnectionConfig, lock: Lock | None = None) -> Guard:
         """Create the guard for a connection config, with the given lock or a new one."""
         return Guard(
-            target.is_read_only, target.protected_topics, target.expect_cluster_id, lock or Lock.of(target)
+            target.is_read_only,
+            target.protected_topics,
+            target.expect_cluster_id,
+            lock or Lock.from_config(target),
         )
 
-    def standing(self, asked: GuardedChange) -> tuple[Refusal, ...]:
+    def refusals(self, asked: GuardedChange) -> tuple[Refusal, ...]:
         """Return the objections to a change that no typed confirmation can override."""
         results = (
             self._read_only_refusal(),
@@ -101,13 +106,13 @@ class Guard:
         )
         return tuple(refusal for refusal in results if refusal is not None)
 
-    def protecting(self, topic: str) -> str | None:
+    def protecting_pattern(self, topic: str) -> str | None:
         """Return the first pattern that protects the topic, or None if there is none."""
         return next((p for p in self.protected_topics if matches(p, topic)), None)
 
     def near_misses(self, topics: Iterable[str]) -> Iterator[str]:
         """Yield a warning for each pattern that would protect one of these topics if it were a regular expression."""
-        unprotected = [name for name in topics if self.protecting(name) is None]
+        unprotected = [name for name in topics if self.protecting_pattern(name) is None]
         for pattern in self.protected_topics:
             missed = [name for name in unprotected if matches_as_regex(pattern, name)]
             if missed:
@@ -147,7 +152,7 @@ class Guard:
     def _protected_topic_refusal(self, topics: Iterable[str]) -> Refusal | None:
         """Return a refusal for the first topic that matches a protected pattern, or None if none does."""
         for name in topics:
-            pattern = self.protecting(name)
+            pattern = self.protecting_pattern(name)
             if pattern is not None:
                 return Refusal(
                     GuardName.PROTECTED,
@@ -179,7 +184,7 @@ def wrong_cluster_refusal(error: WrongCluster, undone: str) -> GuardRefused:
 
 def check_typed(subject: Subject, done: str, confirmation: Confirmation, typed: str | None) -> None:
     """Raise `GuardRefused` unless the user typed exactly the expected confirmation."""
-    reason = confirmation.fault(typed)
+    reason = confirmation.rejection_reason(typed)
     if reason is not None:
         verb = "were" if len(subject.names) > 1 else "was"
         raise GuardRefused(GuardName.NAME, f"{subject.text} {verb} not {done}: {reason}.")

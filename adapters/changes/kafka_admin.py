@@ -104,12 +104,12 @@ class BrokerAdmin:
         """Describe a topic, or return None if it does not exist."""
         return await self.client.describe_topic(name)
 
-    async def topics_named(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
+    async def describe_topics(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
         """Describe several topics, omitting those that could not be described."""
         described = await self.client.describe_topics(names)
         return {name: topic for name, topic in described.items() if isinstance(topic, TopicDescription)}
 
-    async def views(self, name: str) -> Sequence[TopicDescription | None]:
+    async def describe_on_brokers(self, name: str) -> Sequence[TopicDescription | None]:
         """Describe the topic on several brokers concurrently, and return the result from each one that responds."""
         header = await self.client.metadata()
         # The controller propagates changes to the other brokers, so it knows of them first.
@@ -229,7 +229,7 @@ class BrokerAdmin:
             return True
         return False if response.code in (0, ErrorCode.POLICY_VIOLATION) else None
 
-    async def rights(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
+    async def authorized_operations(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
         """Return the principal's authorized operations on the cluster, a group or a topic, or None if they are
         unknown.
         """
@@ -244,7 +244,7 @@ class BrokerAdmin:
         raw = await self.client.on_any_broker(
             ApiKey.METADATA, partial(fetch_metadata, topics=[name], include_operations=True)
         )
-        response = await in_steps(MetadataDecoder().named(raw))
+        response = await in_steps(MetadataDecoder().decode_named(raw))
         return response.operations.get(name) if response.topic_errors.get(name, 0) == 0 else None
 
     async def _group_operations(self, name: str) -> frozenset[AclOperation] | None:

@@ -7,8 +7,10 @@ import time
 from collections.abc import Callable
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.aliases import method_aliases
 
 
+@method_aliases(left_s="remaining_s", of="from_config")
 class Lock:
     """A safety lock that refuses changes to a cluster unless it has been unlocked.
 
@@ -21,7 +23,7 @@ class Lock:
         self._open_until = -math.inf if is_locked else math.inf
 
     @staticmethod
-    def of(target: ConnectionConfig) -> Lock:
+    def from_config(target: ConnectionConfig) -> Lock:
         """Create a lock that starts locked if the connection config says so."""
         return Lock(is_locked=target.is_locked)
 
@@ -30,7 +32,7 @@ class Lock:
         return self._monotonic() >= self._open_until
 
     @property
-    def left_s(self) -> float | None:
+    def remaining_s(self) -> float | None:
         """Return the seconds until the lock closes again, or None if it is locked or stays open indefinitely."""
         remaining = self._open_until - self._monotonic()
         return remaining if 0 < remaining < math.inf else None

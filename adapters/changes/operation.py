@@ -30,6 +30,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConnectionBroke, NotSupported, ProtocolError, UnknownOutcome
 from ktui.adapters.typed.fields import AnyField, Values
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 SERVER_SHARE: Final = 0.6
@@ -56,6 +57,14 @@ class PlanContext:
     """The directory that holds the audit log and other saved state of changes."""
 
 
+@method_aliases(
+    answer="await_result",
+    given_up="report_timeout",
+    sees="wait_for_proof",
+    sent="report_sent",
+    told="await_response",
+    waiting="report_waiting",
+)
 @frozen
 class ApplyContext:
     """The client, timeouts and progress callback that an operation uses to apply a plan."""
@@ -66,23 +75,23 @@ class ApplyContext:
     """The timeout for the change request itself."""
     report: ReportProgress
 
-    def sent(self, plan: Plan) -> None:
+    def report_sent(self, plan: Plan) -> None:
         """Report that the request is being sent to the plan's receiver."""
         self.report(ChangeProgress(ChangeStage.SENT, f"Sent to {plan.receiver}."))
 
-    def waiting(self, sentence: str) -> None:
+    def report_waiting(self, sentence: str) -> None:
         """Report that the change was accepted and has not finished yet."""
         self.report(ChangeProgress(ChangeStage.WAITING, sentence))
 
-    async def answer(self, sending: Awaitable[ChangeResult]) -> tuple[ChangeResult | None, str | None]:
+    async def await_result(self, sending: Awaitable[ChangeResult]) -> tuple[ChangeResult | None, str | None]:
         """Await a `ChangeResult`. Return `(result, None)`, or `(None, reason)` if it was lost or timed out."""
-        return await self.told(sending)
+        return await self.await_response(sending)
 
-    def given_up(self) -> str:
+    def report_timeout(self) -> str:
         """Report that the controller timed out before finishing the change, and return that message."""
         return self._report_lost("The controller did not finish before the request timed out.")
 
-    async def told(self, sending: Awaitable[T]) -> tuple[T | None, str | None]:
+    async def await_response(self, sending: Awaitable[T]) -> tuple[T | None, str | None]:
         """Await a change request. Return `(response, None)`, or `(None, reason)` if the response was lost or
         timed out.
         """
@@ -92,9 +101,9 @@ class ApplyContext:
             return None, self._report_lost(f"The connection was lost before the response arrived ({error}).")
         except UnknownOutcome as error:
             return None, self._report_lost(str(error))
-        return (None, self.given_up()) if _has_timed_out(response) else (response, None)
+        return (None, self.report_timeout()) if _has_timed_out(response) else (response, None)
 
-    async def sees(self, proof: Proof[T]) -> bool:
+    async def wait_for_proof(self, proof: Proof[T]) -> bool:
         """Poll until the server reports the expected value, and return False if the wait times out.
 
         A failed read counts as not matching.
@@ -104,7 +113,7 @@ class ApplyContext:
             actual = await best_effort(proof.read(), within_s=self.timeout_s)
             return actual is not UNKNOWN and actual == proof.asked
 
-        return await self.patience.until(has_taken_effect, bool)
+        return await self.patience.poll_until(has_taken_effect, bool)
 
     def _report_lost(self, message: str) -> str:
         """Report that the response was lost and that the outcome is being checked, and return the message."""
@@ -127,6 +136,17 @@ def _has_timed_out(response: object) -> bool:
     return any(getattr(part, "code", 0) == ErrorCode.REQUEST_TIMED_OUT for part in parts)
 
 
+@method_aliases(
+    asked="build_change",
+    faults="field_errors",
+    foreseen="resolve_scope",
+    interrupted="interruption_message",
+    kafka_words="kafka_command_args",
+    needs="required_permissions",
+    tried="dry_run_message",
+    undone="not_done_text",
+    words="command_args",
+)
 class Operation(ABC, Generic[C]):
     """The base class for planning and applying one kind of change.
 
@@ -163,12 +183,12 @@ class Operation(ABC, Generic[C]):
         del snapshot, here
         return {}
 
-    def faults(self, snapshot: ClusterSnapshot, change: C) -> Mapping[str, str]:
+    def field_errors(self, snapshot: ClusterSnapshot, change: C) -> Mapping[str, str]:
         """Return the errors by field name that a form can show without querying the cluster."""
         del snapshot, change
         return {}
 
-    def asked(self, values: Values) -> C:
+    def build_change(self, values: Values) -> C:
         """Build the change from the values of its fields. Raises ConfigError if they are invalid."""
         return cast("C", self.change(**values))
 
@@ -192,14 +212,16 @@ class Operation(ABC, Generic[C]):
         subject = self.subject(change)
         return subject.names if subject.kind is SubjectKind.TOPIC else ()
 
-    def needs(self, change: C) -> tuple[Need, ...]:
+    def required_permissions(self, change: C) -> tuple[Need, ...]:
         """Return the permissions without which the cluster would refuse the change.
 
         Describe is omitted, because planning has already described the resources.
         """
         resources = self.resources(change)
         grants = (grant for grant in self.uses[0].rights if grant.operation is not AclOperation.DESCRIBE)
-        return tuple(need for grant in grants for need in grant.on(resources.get(grant.kind, ())))
+        return tuple(
+            need for grant in grants for need in grant.requirements_for(resources.get(grant.kind, ()))
+        )
 
     def resources(self, change: C) -> Mapping[SubjectKind, Collection[str]]:
         """Return the names of the resources on which permissions are required, by resource type."""
@@ -212,10 +234,10 @@ class Operation(ABC, Generic[C]):
         return NO_CONFIRMATION
 
     @abstractmethod
-    def words(self, change: C) -> tuple[str, ...]:
+    def command_args(self, change: C) -> tuple[str, ...]:
         """Return the arguments of the equivalent `ktui` command, without the program name and connection options."""
 
-    def kafka_words(self, change: C) -> tuple[str, ...]:
+    def kafka_command_args(self, change: C) -> tuple[str, ...]:
         """Return the equivalent command for Kafka's own tools, starting with the program, or () if there is none."""
         del change
         return ()
@@ -228,7 +250,7 @@ class Operation(ABC, Generic[C]):
     def parameters(self, plan: Plan, change: C) -> Mapping[str, object]:
         """Return the parameters to write to the audit log. They must never include a secret."""
 
-    async def foreseen(self, admin: AdminClient, change: C) -> C:
+    async def resolve_scope(self, admin: AdminClient, change: C) -> C:
         """Return the change with all affected resources filled in, for checking guards before a plan can be made."""
         return change
 
@@ -239,24 +261,24 @@ class Operation(ABC, Generic[C]):
         """Ask the controller to validate the change without applying it. Raises `NotSupported` by default."""
         raise NotSupported(f"{self.name} does not support validation without applying the change.")
 
-    def tried(self, change: C, answer: ChangeResult) -> str:
+    def dry_run_message(self, change: C, answer: ChangeResult) -> str:
         """Return the message for a dry run that the cluster accepted."""
         del answer
         return f"{self.subject(change).text} can be {self.done}. Nothing was changed."
 
-    def interrupted(self, change: C, stage: ChangeStage) -> str:
+    def interruption_message(self, change: C, stage: ChangeStage) -> str:
         """Return a message that says what is known about the change if ktui is interrupted at this stage."""
         subject = self.subject(change)
         name, verb = subject.text, "were" if len(subject.names) > 1 else "was"
         match stage:
             case ChangeStage.CHECKING:
-                return f"Interrupted: {self.undone(change)}."
+                return f"Interrupted: {self.not_done_text(change)}."
             case ChangeStage.WAITING:
                 return f"Interrupted: the cluster has accepted the change to {name} and will continue to apply it."
             case _:
                 return f"Interrupted before the response arrived. It is unknown whether {name} {verb} {self.done}."
 
-    def undone(self, change: C) -> str:
+    def not_done_text(self, change: C) -> str:
         """Return a phrase such as `orders was not deleted`, without a period."""
         subject = self.subject(change)
         return f"{subject.text} {'were' if len(subject.names) > 1 else 'was'} not {self.done}"

@@ -87,7 +87,7 @@ class Operator:
         """The admin client, which callers may use for the reads they need to choose a change."""
         self._target = target
         self._principal = principal
-        self._guard = Guard.of(target, lock)
+        self._guard = Guard.from_config(target, lock)
         self._paths = paths or Paths()
         self.state_folder = self._paths.audit.parent
         self._audit = Audit(self._paths.audit)
@@ -109,7 +109,7 @@ class Operator:
         try:
             identity = await self._verified_identity(change)
         except GuardRefused as refused:
-            await asyncio.to_thread(self._audit.refused, self._unplanned_intent(change), str(refused))
+            await asyncio.to_thread(self._audit.write_refusal, self._unplanned_intent(change), str(refused))
             raise
         context = PlanContext(
             self.admin, self._target, identity, self.snapshot(), self._principal, self.state_folder
@@ -118,17 +118,19 @@ class Operator:
             draft = await operation.plan(context, change)
         except AuthorizationError as error:
             raise _with_required_permissions(error, operation) from None
-        needs = operation.needs(draft.change)
-        missing = await missing_rights(self.admin, needs, operation.undone(draft.change))
+        needs = operation.required_permissions(draft.change)
+        missing = await missing_rights(self.admin, needs, operation.not_done_text(draft.change))
         return self._complete_plan(draft, identity, missing)
 
     async def refusals(self, change: Change) -> tuple[Refusal, ...]:
         """Return the guard objections and missing permissions for a change that cannot be planned yet."""
         operation, identity = operation_of(change), await self._verified_identity(change)
-        change = await operation.foreseen(self.admin, change)
-        missing = await missing_rights(self.admin, operation.needs(change), operation.undone(change))
+        change = await operation.resolve_scope(self.admin, change)
+        missing = await missing_rights(
+            self.admin, operation.required_permissions(change), operation.not_done_text(change)
+        )
         return (
-            *self._guard.standing(_guarded_change(change, identity.cluster_id, is_internal=False)),
+            *self._guard.refusals(_guarded_change(change, identity.cluster_id, is_internal=False)),
             *missing,
         )
 
@@ -139,14 +141,14 @@ class Operator:
                 await self._verify_cluster()
             return await self.admin.identity()
         except WrongCluster as error:
-            raise wrong_cluster_refusal(error, operation_of(change).undone(change)) from error
+            raise wrong_cluster_refusal(error, operation_of(change).not_done_text(change)) from error
 
     def _complete_plan(self, draft: Draft, identity: Identity, missing: Sequence[Refusal]) -> Plan:
         """Build the full plan from an operation's draft, adding the shell commands, confirmation and refusals."""
         change, operation = draft.change, operation_of(draft.change)
         is_internal = draft.impact is not None and draft.impact.is_internal
-        kafka_args = operation.kafka_words(change)
-        objections = self._guard.standing(
+        kafka_args = operation.kafka_command_args(change)
+        objections = self._guard.refusals(
             _guarded_change(change, identity.cluster_id, is_internal=is_internal)
         )
         return Plan(
@@ -161,7 +163,7 @@ class Operator:
             impact=draft.impact,
             warnings=(*self._guard.near_misses(operation.topics(change)), *draft.warnings),
             undo=draft.undo,
-            command=ktui_line(operation.words(change), self._target),
+            command=ktui_line(operation.command_args(change), self._target),
             kafka_command=kafka_line(kafka_args, self._target) if kafka_args else None,
             confirmation=operation.confirmation(change),
             refusals=(*objections, *missing),
@@ -193,7 +195,7 @@ class Operator:
         except (GuardRefused, RequestError, UnknownOutcome, ConfigError):
             raise
         except AdapterError as error:
-            undone = BY_NAME[plan.operation].undone(plan.change)
+            undone = BY_NAME[plan.operation].not_done_text(plan.change)
             raise (
                 error if str(error).startswith(undone) else with_sentence(error, f"{undone}: {error}")
             ) from error
@@ -210,10 +212,10 @@ class Operator:
             if saved_to:
                 saved = {"saved_to": [str(path) for path in saved_to]}
                 intent = replace(intent, parameters={**intent.parameters, **saved})
-            await asyncio.to_thread(self._audit.intent, intent)
+            await asyncio.to_thread(self._audit.write_intent, intent)
         except (GuardRefused, AuthorizationError) as refused:
             await asyncio.to_thread(_delete_definitions, saved_to)
-            await asyncio.to_thread(self._audit.refused, intent, str(refused))
+            await asyncio.to_thread(self._audit.write_refusal, intent, str(refused))
             raise
         try:
             outcome, audit_note = await self._send_and_audit(plan, intent, notify)
@@ -234,7 +236,7 @@ class Operator:
         operation = BY_NAME[plan.operation]
         identity = await self._verified_identity(plan.change)
         is_internal = plan.impact is not None and plan.impact.is_internal
-        objections = self._guard.standing(
+        objections = self._guard.refusals(
             _guarded_change(plan.change, identity.cluster_id, is_internal=is_internal)
         )
         missing = [refusal for refusal in plan.refusals if refusal.guard is GuardName.PERMISSION]
@@ -247,7 +249,7 @@ class Operator:
         try:
             await operation.recheck(self.admin, plan.change)
         except WrongCluster as error:
-            raise wrong_cluster_refusal(error, operation.undone(plan.change)) from error
+            raise wrong_cluster_refusal(error, operation.not_done_text(plan.change)) from error
 
     def _save_definitions(self, plan: Plan) -> tuple[Path, ...]:
         """Save the definitions of the topics to delete and return their paths. If one fails, none is kept."""
@@ -291,11 +293,11 @@ class Operator:
             raise
         except asyncio.CancelledError:
             result = "not sent" if listener.stage is ChangeStage.CHECKING else result
-            detail = operation.interrupted(plan.change, listener.stage)
+            detail = operation.interruption_message(plan.change, listener.stage)
             report(ChangeProgress(ChangeStage.INTERRUPTED, detail))
             raise
         finally:
-            audit_note = self._audit.result(intent, result, detail)
+            audit_note = self._audit.write_result(intent, result, detail)
         return outcome, audit_note
 
     def _unplanned_intent(self, change: Change) -> Intent:

@@ -42,7 +42,9 @@ async def missing_rights(admin: AdminClient, needs: Sequence[Need], undone: str)
 async def _fetch_authorized_operations(admin: AdminClient, resources: Collection[_Resource]) -> _Granted:
     """Return the principal's authorized operations for each resource, with None where they are unknown."""
     ordered = list(resources)
-    results = await asyncio.gather(*(best_effort(admin.rights(*resource)) for resource in ordered))
+    results = await asyncio.gather(
+        *(best_effort(admin.authorized_operations(*resource)) for resource in ordered)
+    )
     return dict(zip(ordered, map(or_none, results), strict=True))
 
 

@@ -48,7 +48,7 @@ def _refusal_message(result: ChangeResult, undone: str, needs: str) -> str:
         case c if c == ErrorCode.NOT_CONTROLLER:
             return f"{undone}: the active controller is changing. Try again."
     name = result.code_name.replace("_", " ").lower()
-    return f"{undone}: {name}{words_of(result)}" if result.message else f"{undone}: {result.sentence}."
+    return f"{undone}: {name}{words_of(result)}" if result.message else f"{undone}: {result.reason}."
 
 
 def words_of(answer: ChangeResult) -> str:

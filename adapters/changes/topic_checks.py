@@ -39,7 +39,7 @@ async def still_the_same(
     deadline = patience.deadline()
     while True:
         try:
-            views = await admin.views(name)
+            views = await admin.describe_on_brokers(name)
         except AuthorizationError:
             return
         reported = [topic for topic in views if topic is not None]

@@ -18,11 +18,13 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 T = TypeVar("T")
 
 
+@method_aliases(until="poll_until")
 @frozen
 class Patience:
     """The timeout and poll interval, in seconds, for waiting until a change has taken effect."""
@@ -42,7 +44,7 @@ class Patience:
         await asyncio.sleep(min(self.poll_s, remaining))
         return True
 
-    async def until(self, look: Callable[[], Awaitable[T]], is_over: Callable[[T], bool]) -> T:
+    async def poll_until(self, look: Callable[[], Awaitable[T]], is_over: Callable[[T], bool]) -> T:
         """Call `look` repeatedly until `is_over` accepts its result or the wait times out, and return the last
         result.
         """
@@ -107,7 +109,7 @@ async def watch_created(
 ) -> Created:
     """Poll until all partitions of a topic exist and have a leader, or the wait times out."""
     check = partial(_check_creation, admin, name, topic_id, partitions)
-    return await patience.until(check, lambda status: status.is_final)
+    return await patience.poll_until(check, lambda status: status.is_final)
 
 
 async def _check_creation(
@@ -115,7 +117,7 @@ async def _check_creation(
 ) -> Created:
     """Check once whether the brokers report all partitions of a new topic with a leader."""
     try:
-        views = await admin.views(name)
+        views = await admin.describe_on_brokers(name)
         reported = [topic for topic in views if topic is not None]
         if other := next((topic for topic in reported if _has_different_id(topic, topic_id)), None):
             reason = "it has since been deleted and recreated"
@@ -157,7 +159,7 @@ async def watch_deleted(
 ) -> Deleted:
     """Poll until the topic is gone or the wait times out. `holders` are the brokers that hold its replicas."""
     check = partial(_check_deletion, admin, name, topic_id, holders)
-    return await patience.until(check, lambda status: status.is_gone)
+    return await patience.poll_until(check, lambda status: status.is_gone)
 
 
 async def _check_deletion(
@@ -165,7 +167,7 @@ async def _check_deletion(
 ) -> Deleted:
     """Check once whether a topic is gone from the brokers' metadata and, in ZooKeeper mode, fully deleted."""
     try:
-        views = [topic for topic in await admin.views(name) if topic is not None]
+        views = [topic for topic in await admin.describe_on_brokers(name) if topic is not None]
         if not all(_has_different_id(topic, topic_id) for topic in views):
             return Deleted(False, "some brokers still report it")
         admin.confirm(ApiKey.DELETE_TOPICS)

@@ -329,7 +329,7 @@ class KafkaClient:
 
     async def _request_metadata(self, link: Link, topics: Sequence[str]) -> NamedMetadata:
         """Request metadata for these topics, and update the pool's broker addresses from the response."""
-        response = await in_steps(MetadataDecoder().named(await fetch_metadata(link, topics)))
+        response = await in_steps(MetadataDecoder().decode_named(await fetch_metadata(link, topics)))
         self._pool.learn({broker.id: Address(broker.host, broker.port) for broker in response.header.brokers})
         return response
 

@@ -8,6 +8,7 @@ from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState
+from ktui.aliases import method_aliases
 
 _DOWN_STATES: Final = {BrokerState.MISSING, BrokerState.FENCED}
 
@@ -35,6 +36,7 @@ def _merge_polled_broker(broker: Broker, polled: Broker | None) -> Broker:
     return replace(broker, state=state, host=polled.host, port=polled.port)
 
 
+@method_aliases(call="update")
 @dataclass(slots=True)
 class BrokerRegistry:
     """A registry of every broker seen so far, which reports expected brokers as missing when they disappear."""
@@ -45,7 +47,7 @@ class BrokerRegistry:
     """The IDs of brokers that were registered and are still expected to be."""
     _has_updated: bool = False
 
-    def call(
+    def update(
         self, registered: Sequence[Broker] | None, shares: Mapping[int, BrokerShare], now: float
     ) -> tuple[Broker, ...]:
         """Record the registered brokers, and return them with the missing ones, sorted by ID.

@@ -10,8 +10,10 @@ from dataclasses import dataclass, field, replace
 
 from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot, Migration, Mode
+from ktui.aliases import method_aliases
 
 
+@method_aliases(told="to_events")
 @dataclass(slots=True)
 class KindsTold:
     """A tracker of the cluster ID, mode and migration state that each source last reported."""
@@ -48,7 +50,7 @@ class KindsTold:
             migration=self._migration,
         )
 
-    def told(self, held: ClusterSnapshot) -> Iterator[ClusterIdentified]:
+    def to_events(self, held: ClusterSnapshot) -> Iterator[ClusterIdentified]:
         """Yield the events that restore this state in another tracker, ending with the source whose mode is in
         effect.
         """

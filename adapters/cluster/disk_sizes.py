@@ -12,8 +12,10 @@ from ktui.adapters.cluster.model import DirectoryUse, Sizes
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic, TopicMap, changed_topics
 from ktui.adapters.common.yield_to_screen import ScreenPriority
+from ktui.aliases import method_aliases
 
 
+@method_aliases(told="latest_reports")
 @dataclass(slots=True)
 class SizeStore:
     """A store of each broker's latest log directory sizes. A topic's size is the sum of its leader replicas."""
@@ -36,12 +38,12 @@ class SizeStore:
         self._replicas[event.broker] = event.replica_bytes
         self._by_broker[event.broker] = sum(sum(sizes.values()) for sizes in event.replica_bytes.values())
         self._reported_at[event.broker] = event.stamp.seen_at
-        self._directories[event.broker] = self._growth.judged(
+        self._directories[event.broker] = self._growth.forecast(
             event.broker, event.directories, event.stamp.seen_at
         )
         self._is_dirty = True
 
-    def told(self) -> dict[int, tuple[tuple[DirectoryUse, ...], Mapping[str, Mapping[int, int]]]]:
+    def latest_reports(self) -> dict[int, tuple[tuple[DirectoryUse, ...], Mapping[str, Mapping[int, int]]]]:
         """Return the latest log directories and replica sizes of each broker."""
         return {broker: (self._directories[broker], sizes) for broker, sizes in self._replicas.items()}
 
@@ -56,7 +58,7 @@ class SizeStore:
             directories = dict(self._directories)
             by_topic = {
                 topic.name: size
-                for topic in self.screen.before_each(topics if any(self._replicas.values()) else ())
+                for topic in self.screen.iterate(topics if any(self._replicas.values()) else ())
                 if (size := self._topic_bytes(topic)) is not None
             }
             stuck_moves = self._moves.stuck(topics, self._replicas, self._reported_at)
@@ -76,7 +78,7 @@ class SizeStore:
     def _update_topic_sizes(self, topics: TopicMap) -> Mapping[str, int]:
         """Return the size of each topic, recomputing only the topics that have changed."""
         by_topic = dict(self._current.by_topic)
-        for old, new in self.screen.before_each(changed_topics(self._topics, topics)):
+        for old, new in self.screen.iterate(changed_topics(self._topics, topics)):
             size = None if new is None else self._topic_bytes(new)
             if new is not None and size is not None:
                 by_topic[new.name] = size

@@ -123,7 +123,7 @@ class ProblemTimes:
         _ = topics.health  # Classifying all topics in bulk is faster than one by one below.
         by_topic, has_changed = dict(self._by_topic), False
         since = None if is_first_look else now
-        for old, new in self.screen.before_each(changed_topics(self._topics, topics)):
+        for old, new in self.screen.iterate(changed_topics(self._topics, topics)):
             if new is None:
                 assert old is not None
                 has_changed |= by_topic.pop(old.name, None) is not None

@@ -44,7 +44,7 @@ class ServedTopics:
             return self._remove_down_brokers
         self._reported = self._remove_down_brokers = told
         if down:
-            cached, chunks = self._chunks, self._screen.before_each(told.chunks)
+            cached, chunks = self._chunks, self._screen.iterate(told.chunks)
             self._chunks = {
                 chunk: cached.get(chunk) or _remove_down_brokers(chunk, self._remaining_isrs)
                 for chunk in chunks

@@ -6,6 +6,7 @@ from collections.abc import Callable, Collection, Sequence
 from typing import Protocol
 
 from ktui.adapters.cluster.events import ClusterEvent, SourceName
+from ktui.aliases import method_aliases
 
 
 class Sink(Protocol):
@@ -14,6 +15,7 @@ class Sink(Protocol):
     def __call__(self, events: Sequence[ClusterEvent]) -> None: ...
 
 
+@method_aliases(look_at="set_visible_topics", tell_all="report_all")
 class Source(Protocol):
     """A source of cluster metadata events, such as polling, ZooKeeper or the metadata log."""
 
@@ -22,13 +24,13 @@ class Source(Protocol):
     async def run(self, sink: Sink) -> None:
         """Send events to `sink` until cancelled or until an error occurs."""
 
-    def look_at(self, topics: Collection[str]) -> None:
+    def set_visible_topics(self, topics: Collection[str]) -> None:
         """Set the topics that are on screen, which are polled more often than the others."""
 
     def refresh(self) -> None:
         """Poll everything immediately."""
 
-    def tell_all(self) -> None:
+    def report_all(self) -> None:
         """Report the full state again, whether or not it has changed."""
 
     def heard_at(self) -> float | None:

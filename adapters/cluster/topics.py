@@ -28,6 +28,7 @@ from ktui.adapters.cluster.health import (
 )
 from ktui.adapters.cluster.partitions import Column, Partition, column, count
 from ktui.adapters.cluster.replica_sets import replicas_of
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 CHUNK: Final = 256
@@ -61,6 +62,7 @@ class TopicSettings:
 UNKNOWN_SETTINGS: Final = TopicSettings()
 
 
+@method_aliases(known_well="mark_healthy")
 @frozen(eq=False)
 class Topic:
     """An immutable topic with its partitions and settings. Snapshots share the same object until the topic changes."""
@@ -98,7 +100,7 @@ class Topic:
         """Yield the index and class of each loaded partition that is not OK."""
         return troubles(self.table, self.settings.min_isr, self.settings.is_strict)
 
-    def known_well(self) -> Topic:
+    def mark_healthy(self) -> Topic:
         """Record that every partition is fully in sync and has its preferred leader, and return this topic."""
         if not (self.moving or self.settings.is_strict):
             object.__setattr__(self, "_health", ALL_WELL)
@@ -236,6 +238,7 @@ class Chunk:
         return chunk
 
 
+@method_aliases(place_of="locate")
 @dataclass(frozen=True, eq=False)
 class TopicMap:
     """An immutable collection of all topics in a cluster, sorted by name."""
@@ -295,10 +298,10 @@ class TopicMap:
         return "shares" in self.__dict__
 
     def get(self, name: str) -> Topic | None:
-        position, index_in_chunk = self.place_of(name)
+        position, index_in_chunk = self.locate(name)
         return self.chunks[position].topics[index_in_chunk] if index_in_chunk >= 0 else None
 
-    def place_of(self, name: str) -> tuple[int, int]:
+    def locate(self, name: str) -> tuple[int, int]:
         """Return the index of a topic's chunk and the topic's index within it.
 
         If the topic does not exist, the second index is -1 and the chunk is the one that it would belong to.
@@ -354,7 +357,7 @@ class TopicMap:
             return TopicMap.of(replacements.values())
         touched: dict[int, set[str]] = {}
         for name in replacements.keys() | set(removed):
-            touched.setdefault(self.place_of(name)[0], set()).add(name)
+            touched.setdefault(self.locate(name)[0], set()).add(name)
         chunks: list[Chunk] = []
         for position, chunk in enumerate(self.chunks):
             names = touched.get(position)

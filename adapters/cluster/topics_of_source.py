@@ -28,6 +28,7 @@ from ktui.adapters.cluster.partitions import (
 )
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, Topic, TopicMap, TopicSettings
 from ktui.adapters.common.yield_to_screen import ScreenPriority
+from ktui.aliases import method_aliases
 
 T = TypeVar("T")
 
@@ -44,6 +45,7 @@ class Pair(NamedTuple):
     """The packed rows whose leader or ISR changed (see `rows_in`), or None if more than that may have changed."""
 
 
+@method_aliases(told="to_event")
 @dataclass(slots=True)
 class SourceTopics:
     """The topics that one source has reported. `is_complete` is set once it has reported all of them."""
@@ -67,9 +69,9 @@ class SourceTopics:
         may_lag = event.stamp.source is not SourceName.METADATA_LOG
         pairs: list[Pair] = []
         locations: list[tuple[int, int]] = []
-        chunks, locate = self.topics.chunks, self.topics.place_of
+        chunks, locate = self.topics.chunks, self.topics.locate
         updates = zip(event.topics, event.steps or self._compute_deltas(event.topics), strict=True)
-        for state, step in self.screen.before_each(updates):
+        for state, step in self.screen.iterate(updates):
             location = locate(state.name)
             current = chunks[location[0]].topics[location[1]] if location[1] >= 0 else None
             if (
@@ -128,7 +130,7 @@ class SourceTopics:
         )
         return current.table if is_same and current.table != state.table else None
 
-    def told(self, stamp: Stamp) -> TopicsReplaced:
+    def to_event(self, stamp: Stamp) -> TopicsReplaced:
         """Return one event that contains all of this source's topics."""
         reports_moving = self.tells_moving
         states = (
@@ -158,8 +160,8 @@ class SourceTopics:
         """Apply a value to each named topic without changing its partitions, and return the changes."""
         pairs: list[Pair] = []
         locations: list[tuple[int, int]] = []
-        chunks, locate = self.topics.chunks, self.topics.place_of
-        for name, value in self.screen.before_each(values.items()):
+        chunks, locate = self.topics.chunks, self.topics.locate
+        for name, value in self.screen.iterate(values.items()):
             position, index_in_chunk = locate(name)
             if index_in_chunk >= 0:
                 topic = chunks[position].topics[index_in_chunk]
@@ -235,7 +237,7 @@ def _merge_topic_state(
         state.name, state.id, state.is_internal, table, topic_settings, reassigning, state.is_deleting
     )
     is_healthy = state.standing is Standing.WELL and table is state.table
-    return Pair(current, topic.known_well() if is_healthy else topic)
+    return Pair(current, topic.mark_healthy() if is_healthy else topic)
 
 
 def _diff_with_table(current: Topic, table: bytes) -> Pair:

@@ -7,6 +7,8 @@ import time
 from collections.abc import Callable
 from typing import Final
 
+from ktui.aliases import method_aliases
+
 WAITS_S: Final = (30.0, 600.0)
 """The delays after the first and the second rejection."""
 MOST_TRIES: Final = len(WAITS_S) + 1
@@ -15,6 +17,7 @@ MOST_TRIES: Final = len(WAITS_S) + 1
 Clock = Callable[[], float]
 
 
+@method_aliases(accepted="record_success", recall="restore", refused="record_rejection", wish="retry_now")
 class LoginTries:
     """The rejection count and retry delay for one account on one server."""
 
@@ -29,22 +32,22 @@ class LoginTries:
         """Return the seconds until the next attempt is allowed: 0 for now, or infinity until `retry_now` is called."""
         return max(self._next_at - self._clock(), 0.0)
 
-    def refused(self, more_s: float = 0.0) -> None:
+    def record_rejection(self, more_s: float = 0.0) -> None:
         """Count a rejection and start the next delay, extended by `more_s` seconds."""
         wait_s = more_s + (WAITS_S[self.refusals] if self.refusals < len(WAITS_S) else math.inf)
         self.refusals += 1
         self._next_at = self._clock() + wait_s
 
-    def recall(self, refusals: int, wait_s: float) -> None:
+    def restore(self, refusals: int, wait_s: float) -> None:
         """Restore the rejection count and remaining delay that an earlier process saved."""
         self.refusals = refusals
         self._next_at = self._clock() + wait_s
 
-    def accepted(self) -> None:
+    def record_success(self) -> None:
         """Reset the rejection count and the delay."""
         self.refusals = 0
         self._next_at = 0.0
 
-    def wish(self) -> None:
+    def retry_now(self) -> None:
         """End the current delay, so that the next attempt is allowed immediately."""
         self._next_at = 0.0

@@ -13,6 +13,7 @@ from ktui.adapters.common.exact_json import FieldTwice, exact_text, last_of_each
 from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.typed.json_field_text import path_at
 from ktui.adapters.typed.json_fields import Anywhere, Every, PathStep
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 MASK: Final = "***"
@@ -42,6 +43,7 @@ class MaskRule:
     part: RecordPart = RecordPart.VALUE
 
 
+@method_aliases(applied="apply", rules_of="rules_for", shown_headers="mask_headers")
 class Masks:
     """The mask rules for all topics, and the logic that applies them.
 
@@ -57,21 +59,23 @@ class Masks:
         """Return the rules that apply to the keys or values of a topic."""
         return tuple(rule for rule in self.rules if rule.part is part and matches(rule.topic, topic))
 
-    def rules_of(self, topic: str, part: RecordPart, headers: Sequence[_Header] = ()) -> tuple[MaskRule, ...]:
+    def rules_for(
+        self, topic: str, part: RecordPart, headers: Sequence[_Header] = ()
+    ) -> tuple[MaskRule, ...]:
         """Return the rules for a record's key or value. The subclass for dead letters uses `headers` to find
         more rules.
         """
         return self._cached_rules(topic, part)
 
-    def shown_headers(self, topic: str, headers: tuple[_Header, ...]) -> tuple[_Header, ...]:
+    def mask_headers(self, topic: str, headers: tuple[_Header, ...]) -> tuple[_Header, ...]:
         """Return the headers to display. This returns them unchanged, and subclasses hide copies of masked data."""
         return headers
 
-    def applied(
+    def apply(
         self, reading: Reading, topic: str, part: RecordPart, headers: Sequence[_Header] = ()
     ) -> Reading:
         """Return a decoded key or value with the matching rules applied, or unchanged if no rule matches."""
-        rules = self.rules_of(topic, part, headers)
+        rules = self.rules_for(topic, part, headers)
         if not rules or reading.form is TextForm.NULL:
             return reading
         paths = [steps_of(rule.field or ".") or None for rule in rules]  # An empty path masks everything.

@@ -12,6 +12,8 @@ from collections.abc import Iterable, Iterator
 from selectors import DefaultSelector, SelectorKey
 from typing import Final, TypeVar
 
+from ktui.aliases import method_aliases
+
 T = TypeVar("T")
 
 LOOK_AGAIN_S: Final = 0.001
@@ -21,6 +23,7 @@ LEAST_S: Final = 0.005
 LONG_S: Final = 0.002
 
 
+@method_aliases(before_each="iterate")
 class ScreenPriority:
     """A flag that makes background threads pause while the UI is busy.
 
@@ -44,7 +47,7 @@ class ScreenPriority:
                 return
             time.sleep(LOOK_AGAIN_S)
 
-    def before_each(self, items: Iterable[T]) -> Iterator[T]:
+    def iterate(self, items: Iterable[T]) -> Iterator[T]:
         """Yield the items, pausing before each one while the UI is busy."""
         for item in items:
             if self.is_taken:

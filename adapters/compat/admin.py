@@ -22,10 +22,12 @@ from ktui.adapters.client.retries import pause_s
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import AdapterError, LoginRefused
 from ktui.adapters.dead_letters import topic_log
+from ktui.aliases import method_aliases
 
 T = TypeVar("T")
 
 
+@method_aliases(rights="authorized_operations", topics_named="describe_topics", views="describe_on_brokers")
 class AdminClient(admin.AdminClient, Protocol):
     """The admin client's protocol, with the routing methods that `client` has replaced."""
 
@@ -46,6 +48,7 @@ class AdminClient(admin.AdminClient, Protocol):
         """Send a change to the controller and return its result."""
 
 
+@method_aliases(rights="authorized_operations", topics_named="describe_topics", views="describe_on_brokers")
 class BrokerAdmin(kafka_admin.BrokerAdmin):
     """The current `BrokerAdmin`, extended with the routing methods of the released `AdminClient`."""
 
@@ -92,6 +95,7 @@ class Brokers(topic_log.Brokers, Protocol):
         """Send a request to the given broker."""
 
 
+@method_aliases(block="read_block", fault_sentences="error_messages", of="open")
 class TopicLog(topic_log.TopicLog):
     """A topic's log, with direct access to its leaders."""
 

@@ -10,6 +10,7 @@ from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.common.masking import MASK
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.secrets import has_stars_for_secrets, hidden, without_secrets
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 Values = Mapping[str, Secret]
@@ -17,6 +18,7 @@ Values = Mapping[str, Secret]
 INVALID: Final = 400
 
 
+@method_aliases(changed="with_changes", meant="resolve_masked", shown="masked")
 @frozen
 class Configuration:
     """A connector's config values, with the names of those that its plugin declares as passwords.
@@ -27,7 +29,7 @@ class Configuration:
     values: Values = field(default_factory=dict)
     declared: Collection[str] | None = frozenset()
 
-    def shown(self, values: Values | None = None) -> Mapping[str, str | Secret]:
+    def masked(self, values: Values | None = None) -> Mapping[str, str | Secret]:
         """Return this config, or other `values` for the same connector, with secrets masked.
 
         A secret of this config is also masked where the other values repeat it.
@@ -38,17 +40,17 @@ class Configuration:
         )
         return {name: masked_values[name] for name in chosen}
 
-    def changed(self, sets: Values, deletes: Collection[str] = ()) -> Values:
+    def with_changes(self, sets: Values, deletes: Collection[str] = ()) -> Values:
         """Return the values with `sets` applied and `deletes` removed. Raises ConfigError for an unresolvable `***`."""
         retained = {name: value for name, value in self.values.items() if name not in deletes}
-        return {**retained, **self.meant(sets)}
+        return {**retained, **self.resolve_masked(sets)}
 
-    def meant(self, sets: Values) -> Values:
+    def resolve_masked(self, sets: Values) -> Values:
         """Return `sets`, replacing each value that equals its masked form with the current real value.
 
         Raises ConfigError if a `***` placeholder does not stand for a known value.
         """
-        masked_current, masked_new = self.shown(), self.shown(sets)
+        masked_current, masked_new = self.masked(), self.masked(sets)
         values = {}
         for name, value in sets.items():
             text = value.reveal()

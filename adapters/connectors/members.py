@@ -21,12 +21,14 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connectors.model import RUNNING, UNASSIGNED, Connector
 from ktui.adapters.groups.requests.connect_groups import PROTOCOL, connect_workers
 from ktui.adapters.groups.requests.list_groups import list_groups
+from ktui.aliases import method_aliases
 
 _RESPONSE_TIMEOUT_S: Final = 3.0
 _LIST_INTERVAL_S: Final = 60.0
 """The minimum interval between searches for missing worker groups, because brokers may have many other groups."""
 
 
+@method_aliases(marked="mark_departed_workers")
 class ConnectMembers:
     """A tracker of the Connect workers' groups on the brokers. A worker that is in none of them is considered gone."""
 
@@ -44,7 +46,7 @@ class ConnectMembers:
         self._departed: dict[str, frozenset[str]] = {}
         """The workers that were gone when the group was last read, by Connect cluster."""
 
-    async def marked(self, connectors: Sequence[Connector]) -> tuple[Connector, ...]:
+    async def mark_departed_workers(self, connectors: Sequence[Connector]) -> tuple[Connector, ...]:
         """Return the connectors with their departed workers marked, or unchanged if membership is unknown.
 
         This never raises AdapterError.
@@ -120,7 +122,7 @@ class ConnectMembers:
 def without_workers(connector: Connector, gone: Collection[str]) -> Connector:
     """Return the connector with its departed workers recorded, and anything running on them marked UNASSIGNED."""
     lost = sorted(
-        {worker for worker, state in connector.places if worker in gone and state in _ACTIVE_STATES}
+        {worker for worker, state in connector.assignments if worker in gone and state in _ACTIVE_STATES}
     )
     if not lost:
         return connector

@@ -10,6 +10,7 @@ from typing import Final
 
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.topic_pattern import topic_pattern
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 RUNNING: Final = "RUNNING"
@@ -42,6 +43,7 @@ class Task:
     """The time at which the current state began, in seconds since the epoch, or None if unknown."""
 
 
+@method_aliases(has="uses_topic", loss="lost_worker_message", places="assignments")
 @frozen
 class Connector:
     """A Kafka Connect connector with its tasks and masked config.
@@ -94,14 +96,14 @@ class Connector:
         return sum(task.state == RUNNING for task in self.tasks)
 
     @property
-    def places(self) -> tuple[tuple[str, str], ...]:
+    def assignments(self) -> tuple[tuple[str, str], ...]:
         """Return the worker and state of the connector instance and of each task."""
         return ((self.worker, self.state), *((task.worker, task.state) for task in self.tasks))
 
     @property
     def workers(self) -> frozenset[str]:
         """Return the workers to which the connector or any of its tasks is assigned."""
-        return frozenset(worker for worker, _ in self.places if worker)
+        return frozenset(worker for worker, _ in self.assignments if worker)
 
     @property
     def can_restart(self) -> bool:
@@ -114,7 +116,7 @@ class Connector:
         return self.can_restart or bool(self.gone)
 
     @property
-    def loss(self) -> str | None:
+    def lost_worker_message(self) -> str | None:
         """Return a message that names the connector's departed workers, or None if there are none."""
         if not self.gone:
             return None
@@ -137,14 +139,14 @@ class Connector:
         """Return the connector's topic if its config names exactly one, and None otherwise."""
         return self.topics[0] if len(self.topics) == 1 and self.pattern is None else None
 
-    def has(self, topic: str) -> bool:
+    def uses_topic(self, topic: str) -> bool:
         """Return whether the connector reads or writes the topic, according to its config."""
         if topic == self.dead_letters:
             return True
         if self.pattern is None:
             return topic in self.topics
         pattern = topic_pattern(self.pattern)
-        return pattern is not None and pattern.takes(topic)
+        return pattern is not None and pattern.matches(topic)
 
 
 def each_cluster_once(told: Iterable[Sequence[Connector]]) -> list[Sequence[Connector]]:
@@ -196,6 +198,7 @@ def worst_first(connector: Connector) -> tuple[int, int, str]:
     return min(ranks), -len(connector.failed), connector.name
 
 
+@method_aliases(in_trouble="unhealthy", is_asked="is_configured")
 @dataclass(frozen=True)
 class ConnectorsView:
     """The most recently reported connectors of all Connect clusters, with any polling error."""
@@ -215,19 +218,19 @@ class ConnectorsView:
         return {connector.key: connector for connector in self.connectors or ()}
 
     @property
-    def is_asked(self) -> bool:
+    def is_configured(self) -> bool:
         """Return whether a Connect worker is configured."""
         return self.reason != NO_ADDRESS
 
     @cached_property
-    def in_trouble(self) -> tuple[Connector, ...]:
+    def unhealthy(self) -> tuple[Connector, ...]:
         """Return the connectors that have failed, have a failed task or have lost a worker."""
         return tuple(connector for connector in self.connectors or () if connector.has_failed)
 
     @property
     def failed(self) -> int:
         """Return the number of unhealthy connectors."""
-        return len(self.in_trouble)
+        return len(self.unhealthy)
 
 
 NOT_ASKED: Final = ConnectorsView(reason=NO_ADDRESS)

@@ -12,6 +12,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.json_file import read_json
 from ktui.adapters.connectors.secrets import without_logins
 from ktui.adapters.routes.masked import masked
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _TOPIC, _PARTITION, _OFFSET = "kafka_topic", "kafka_partition", "kafka_offset"
@@ -21,6 +22,7 @@ _OFFSET_PATTERN: Final = re.compile(r"\s*(.+?)\s*:\s*(\d+)\s*=\s*(\d+)\s*")
 Fields = frozenset[tuple[str, str]]
 
 
+@method_aliases(place="partition_key", told="offset_text", where="partition_text")
 @frozen
 class SourceOffset:
     """A connector's offset for one source or sink partition, both as JSON. An offset of None resets the partition."""
@@ -29,21 +31,21 @@ class SourceOffset:
     offset: Mapping[str, Any] | None
 
     @property
-    def where(self) -> str:
+    def partition_text(self) -> str:
         """Return the partition for display, such as `orders:3` for a sink, with credentials masked."""
         if self.partition.keys() == {_TOPIC, _PARTITION}:
             return f"{self.partition[_TOPIC]}:{self.partition[_PARTITION]}"
         return without_logins(_format_fields(self.partition))
 
     @property
-    def told(self) -> str:
+    def offset_text(self) -> str:
         """Return the offset for display, with credentials masked."""
         if self.offset is not None and self.offset.keys() == {_OFFSET}:
             return str(self.offset[_OFFSET])
         return "none" if self.offset is None else without_logins(_format_fields(self.offset))
 
     @property
-    def place(self) -> Fields:
+    def partition_key(self) -> Fields:
         """Return a hashable key that identifies the partition regardless of field order."""
         return _normalize_fields(self.partition)
 
@@ -102,15 +104,15 @@ def parse_offsets(typed: Iterable[str]) -> Sequence[SourceOffset]:
             raise ConfigError(f"{text!r} is not a valid offset. Expected TOPIC:PARTITION=OFFSET.")
         partition = {_TOPIC: match[1], _PARTITION: int(match[2])}
         offset = SourceOffset(partition, {_OFFSET: int(match[3])})
-        if offset.place in found:
-            raise ConfigError(f"{offset.where} has two offsets. Pass only one --offset for it.")
-        found[offset.place] = offset
+        if offset.partition_key in found:
+            raise ConfigError(f"{offset.partition_text} has two offsets. Pass only one --offset for it.")
+        found[offset.partition_key] = offset
     return tuple(found.values())
 
 
 def with_typed(offsets: Iterable[SourceOffset], typed: Iterable[SourceOffset]) -> tuple[SourceOffset, ...]:
     """Merge offsets from a file with typed ones, which take priority. Workers also use the last entry per partition."""
-    return tuple({entry.place: entry for entry in (*offsets, *typed)}.values())
+    return tuple({entry.partition_key: entry for entry in (*offsets, *typed)}.values())
 
 
 def _create_offset(partition: Mapping[str, Any], offset: Mapping[str, Any] | None) -> SourceOffset:

@@ -17,20 +17,20 @@ RESTART_S: Final = 120.0
 
 def connector_problems(view: ConnectorsView, now: float) -> Iterator[Problem]:
     """Yield a problem for each connector that has failed or lost a worker."""
-    for connector in view.in_trouble:
+    for connector in view.unhealthy:
         yield _build_problem(connector, now)
 
 
 def are_known(view: ConnectorsView) -> bool:
     """Return whether a worker of every Connect cluster responds, or no worker is configured."""
-    return not view.is_asked or (view.connectors is not None and (view.reason is None or view.is_whole))
+    return not view.is_configured or (view.connectors is not None and (view.reason is None or view.is_whole))
 
 
 def keys_by_group(view: ConnectorsView) -> Mapping[str, tuple[str, ...]]:
     """Return the possible problem keys of each unhealthy sink connector, by its consumer group."""
     return {
         connector.group: _problem_keys(connector)
-        for connector in view.in_trouble
+        for connector in view.unhealthy
         if connector.group is not None
     }
 
@@ -40,7 +40,7 @@ def changes_at(view: ConnectorsView, now: float) -> float:
 
     The problems change at that time even without new data.
     """
-    start_times = (_problem_start(connector) for connector in view.in_trouble if not connector.can_restart)
+    start_times = (_problem_start(connector) for connector in view.unhealthy if not connector.can_restart)
     return min(
         (deadline for since in start_times if since is not None and (deadline := since + RESTART_S) > now),
         default=inf,
@@ -88,7 +88,10 @@ def _problem_start(connector: Connector) -> float | None:
 def _failure_reason(connector: Connector) -> str | None:
     """Return the root cause from the first available stack trace, or else a message about departed workers."""
     traces = (connector.trace, *(task.trace for task in connector.failed))
-    return next((cause for trace in traces if (cause := _cached_cause(trace)) is not None), connector.loss)
+    return next(
+        (cause for trace in traces if (cause := _cached_cause(trace)) is not None),
+        connector.lost_worker_message,
+    )
 
 
 _cached_cause: Final = lru_cache(maxsize=1_000)(cause_of)

@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import NamedTuple, TypeAlias
 
 from ktui.adapters.connectors.model import Connector
+from ktui.aliases import method_aliases
 
 Part: TypeAlias = tuple[str, int | None]
 """A connector name and a task ID, or None for the connector instance itself."""
@@ -34,6 +35,7 @@ def with_times(connectors: Iterable[Connector], times: Mapping[Part, float | Non
     )
 
 
+@method_aliases(dated="observe")
 class StateTimes:
     """A tracker of when each connector and task entered its state.
 
@@ -45,7 +47,7 @@ class StateTimes:
         self._observed: dict[Part, _ObservedState] | None = None
         self._times: dict[Part, float | None] = {}
 
-    def dated(self, connectors: Sequence[Connector], now: float) -> tuple[Connector, ...]:
+    def observe(self, connectors: Sequence[Connector], now: float) -> tuple[Connector, ...]:
         """Record the states from a poll at `now`, and return the connectors with their state start times."""
         previous, self._observed = self._observed, dict(_instance_states(connectors))
         self._times = {

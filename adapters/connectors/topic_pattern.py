@@ -7,10 +7,12 @@ from functools import lru_cache
 from typing import Final
 
 from ktui.adapters.typed.expressions import TakesTooLong, is_found
+from ktui.aliases import method_aliases
 
 _FLAGS: Final = re.compile(r"\A(?:\(\?[a-z]+\))?")
 
 
+@method_aliases(takes="matches")
 class TopicPattern:
     """A `topics.regex` pattern that must match a whole name, as in Java. Raises ValueError for Java-only syntax."""
 
@@ -23,7 +25,7 @@ class TopicPattern:
             raise ValueError(str(error)) from None
         self._is_slow = False
 
-    def takes(self, topic: str) -> bool:
+    def matches(self, topic: str) -> bool:
         """Return whether the topic name matches.
 
         After one match takes too long, nothing matches any more, because further attempts would also block the

@@ -15,6 +15,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connectors.model import Connector, ConnectorsView, share_any, tell_the_same, told_apart
 from ktui.adapters.connectors.state_times import Part, StateTimes
 from ktui.adapters.connectors.worker import Worker
+from ktui.aliases import method_aliases
 
 log = logging.getLogger(__name__)
 
@@ -85,7 +86,7 @@ class ConnectorWatch:
             connectors = await self._read_members(await self._worker.connectors())
             if self._times_task is None:
                 self._times_task = asyncio.create_task(self._load_state_times(connectors))
-            return ConnectorsView(self._times.dated(connectors, time.time()), None)
+            return ConnectorsView(self._times.observe(connectors, time.time()), None)
         except AdapterError as error:
             reason = str(error)
         except Exception as error:
@@ -141,6 +142,7 @@ class ConnectorWatches:
         self._publish(snapshot if len(self._snapshots) == 1 else joined(self._snapshots, self._grouping))
 
 
+@method_aliases(one_of_each="one_per_cluster")
 class Pairs:
     """A record of which workers belong to the same Connect cluster, which Kafka Connect does not report.
 
@@ -151,7 +153,7 @@ class Pairs:
     def __init__(self) -> None:
         self._same_cluster: set[tuple[int, int]] = set()
 
-    def one_of_each(self, views: Sequence[ConnectorsView]) -> list[ConnectorsView]:
+    def one_per_cluster(self, views: Sequence[ConnectorsView]) -> list[ConnectorsView]:
         """Update the pairing and return one snapshot per Connect cluster, preferring workers that respond."""
         for pair in combinations(range(len(views)), 2):
             first, second = (views[index] for index in pair)
@@ -174,7 +176,7 @@ def joined(views: Sequence[ConnectorsView], pairs: Pairs | None = None) -> Conne
 
     `pairs` carries over the worker grouping from earlier snapshots.
     """
-    per_cluster = (pairs or Pairs()).one_of_each(views)
+    per_cluster = (pairs or Pairs()).one_per_cluster(views)
     known = [snapshot.connectors for snapshot in per_cluster if snapshot.connectors is not None]
     failed = [snapshot for snapshot in views if snapshot.reason is not None]
     return ConnectorsView(

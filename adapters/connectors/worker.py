@@ -28,6 +28,7 @@ from ktui.adapters.connectors.secrets import hidden, without_secrets
 from ktui.adapters.routes.route import Route
 from ktui.adapters.routes.web import NoRedirects
 from ktui.adapters.routes.web_server import WebServer, reason_of
+from ktui.aliases import method_aliases
 
 NOT_FOUND: Final = 404
 _CLASS: Final = "connector.class"
@@ -53,6 +54,7 @@ _RETRY_INTERVAL_S: Final = 0.1
 T = TypeVar("T")
 
 
+@method_aliases(check="validate", declared="declared_passwords", kinds="plugin_classes")
 class Worker:
     """An async client for one Connect worker. Each request runs in its own thread, so a hung worker blocks
     nothing else.
@@ -92,10 +94,10 @@ class Worker:
 
     async def cluster_id(self) -> str | None:
         """Return the ID of the Kafka cluster that the worker uses, or None if it does not report one."""
-        response = await self._run_in_thread(partial(self._rest.ask, "GET", "/"))
+        response = await self._run_in_thread(partial(self._rest.request, "GET", "/"))
         return response.get("kafka_cluster_id") if isinstance(response, dict) else None
 
-    async def kinds(self) -> tuple[str, ...]:
+    async def plugin_classes(self) -> tuple[str, ...]:
         """Return the class names of the installed connector plugins."""
         return await self._run_in_thread(self._fetch_plugin_classes)
 
@@ -103,13 +105,13 @@ class Worker:
         """Fetch a connector's config. Raises RequestError if the connector does not exist."""
         return await self._run_in_thread(partial(self._fetch_configuration, name))
 
-    async def declared(self, values: Values) -> Configuration:
+    async def declared_passwords(self, values: Values) -> Configuration:
         """Return an empty config that lists the password settings of the connector class named in `values`."""
         return await self._run_in_thread(
             lambda: Configuration({}, self._password_settings(_connector_class(values)))
         )
 
-    async def check(self, name: str, values: Values) -> tuple[Setting, ...]:
+    async def validate(self, name: str, values: Values) -> tuple[Setting, ...]:
         """Validate a connector config and return the result for each setting.
 
         If the class is not installed, the only result is an error for `connector.class`.
@@ -157,7 +159,7 @@ class Worker:
         deadline = time.monotonic() + min(_REBALANCE_TIMEOUT_S, self._timeout_s / 2)
         while True:
             try:
-                return self._rest.ask(method, path, body)
+                return self._rest.request(method, path, body)
             except RequestError as error:
                 if error.name != REBALANCING or time.monotonic() > deadline:
                     raise error if body is None else self._mask_error(error, body) from None
@@ -193,7 +195,7 @@ class Worker:
     def _fetch_all(self) -> tuple[Connector, ...]:
         """Fetch all connectors in one request, or one by one if a missing plugin breaks the listing."""
         try:
-            response = self._rest.ask("GET", _LIST_PATH)
+            response = self._rest.request("GET", _LIST_PATH)
         except RequestError as error:
             if NO_SUCH_CLASS not in str(error):
                 raise
@@ -207,7 +209,7 @@ class Worker:
     def _fetch_individually(self) -> tuple[Connector, ...]:
         """Fetch the connectors one by one, because workers before 4.0 list none if any plugin is missing."""
         found = []
-        for name in self._parse_response(lambda: list(map(str, self._rest.ask("GET", "/connectors")))):
+        for name in self._parse_response(lambda: list(map(str, self._rest.request("GET", "/connectors")))):
             try:
                 found.append(self._fetch_connector(name))
             except RequestError as error:
@@ -224,7 +226,7 @@ class Worker:
                 return without_class(name, str(error), self.url)
             if error.name != NOT_IN_PATH:
                 raise
-            listed = self._parse_response(lambda: self._rest.ask("GET", _LIST_PATH).get(name))
+            listed = self._parse_response(lambda: self._rest.request("GET", _LIST_PATH).get(name))
             if listed is None:
                 raise
             info, status = listed["info"], listed["status"]
@@ -256,10 +258,10 @@ class Worker:
     def _validate_config(self, name: str, values: Values) -> tuple[Setting, ...]:
         """Send a config to the plugin's validation endpoint, masking secrets in the results and errors."""
         class_name = _connector_class(values)
-        masked_config = Configuration({}, self._password_settings(class_name)).shown(values)
+        masked_config = Configuration({}, self._password_settings(class_name)).masked(values)
         path = f"/connector-plugins/{quote(class_name, safe='')}/config/validate"
         try:
-            response = self._rest.ask(
+            response = self._rest.request(
                 "PUT", path, Secret(json.dumps({**_reveal_values(values), "name": name}))
             )
         except RequestError as error:
@@ -279,7 +281,7 @@ class Worker:
         return ", ".join(class_name.rpartition(".")[2] for class_name in self._fetch_plugin_classes())
 
     def _fetch_plugin_classes(self) -> tuple[str, ...]:
-        response = self._rest.ask("GET", "/connector-plugins")
+        response = self._rest.request("GET", "/connector-plugins")
         return self._parse_response(lambda: tuple(sorted({str(plugin["class"]) for plugin in response})))
 
     def _parse_response(self, parse: Callable[[], T]) -> T:
@@ -293,7 +295,9 @@ class Worker:
         """Return the settings that a connector class declares as passwords (cached), or None if the lookup fails."""
         if class_name not in self._declared:
             try:
-                response = self._rest.ask("GET", f"/connector-plugins/{quote(class_name, safe='')}/config")
+                response = self._rest.request(
+                    "GET", f"/connector-plugins/{quote(class_name, safe='')}/config"
+                )
                 names = frozenset(
                     str(setting["name"]) for setting in response if setting["type"] == "PASSWORD"
                 )
@@ -329,6 +333,7 @@ def _connector_class(values: Values) -> str:
     return values[_CLASS].reveal() if _CLASS in values else ""
 
 
+@method_aliases(ask="request")
 class Rest:
     """A blocking HTTP client that exchanges JSON with a Connect worker and maps failures to adapter errors.
 
@@ -343,10 +348,10 @@ class Rest:
         self.url = address.url
         self._server = WebServer(address, timeout_s, via, web_context_of(tls), NoRedirects)
 
-    def ask(self, method: str, path: str, sent: Secret | None = None) -> Any:
+    def request(self, method: str, path: str, sent: Secret | None = None) -> Any:
         """Send a request with the optional JSON body `sent`, and return the parsed response, or None if it is empty."""
         try:
-            body = self._server.ask(path, None if sent is None else sent.reveal().encode(), method)
+            body = self._server.request(path, None if sent is None else sent.reveal().encode(), method)
         except urllib.error.HTTPError as error:
             with error:
                 raise refusal(self.url, error.code, error.read()) from None

@@ -102,7 +102,7 @@ class _CauseAccumulator:
     first_ms: int | None = None
     last_ms: int | None = None
 
-    def take(self, letter: Letter) -> None:
+    def add(self, letter: Letter) -> None:
         """Add a dead letter to the totals and to the list of recent ones."""
         record, letter_id = letter.record, letter.id
         returns = times_sent_back(record.headers)
@@ -114,7 +114,7 @@ class _CauseAccumulator:
             self.first_ms = timestamp if self.first_ms is None else min(timestamp, self.first_ms)
             self.last_ms = max(timestamp, self.last_ms or 0)
 
-    def count(self, cause: Cause, sent: Sent) -> CauseCount:
+    def summarize(self, cause: Cause, sent: Sent) -> CauseCount:
         """Return the totals as a `CauseCount`, including how many of the dead letters were sent back."""
         sent_back = len(sent.letters.intersection(self.letters)) if sent.letters else 0
         sent_to = {
@@ -154,7 +154,7 @@ class CauseCounter:
 
         Raises AdapterError if the topic cannot be read.
         """
-        log = await TopicLog.of(brokers, self.topic)
+        log = await TopicLog.open(brokers, self.topic)
         spans = await log.spans()
         if log.id != self._topic_id or any(self._is_outdated(*item) for item in spans.items()):
             self._reset(log.id)
@@ -167,10 +167,10 @@ class CauseCounter:
         if sent.last is not None:
             # Until the target responds, the batch counts as not sent.
             with contextlib.suppress(AdapterError):
-                sent.end_last(is_stored=await ending_of(brokers, sent.last) is Ending.COMMITTED)
-        causes = [counted.count(cause, sent) for cause, counted in self._accumulators.items()]
+                sent.resolve_pending(is_stored=await ending_of(brokers, sent.last) is Ending.COMMITTED)
+        causes = [counted.summarize(cause, sent) for cause, counted in self._accumulators.items()]
         causes.sort(key=lambda entry: (-entry.count, entry.cause.id))
-        faults = (*log.fault_sentences(), *self._limit_warnings())
+        faults = (*log.error_messages(), *self._limit_warnings())
         return Causes(
             self.topic, tuple(causes), len(spans), self._records, unread, faults, sent.letters, sent.by_target
         )
@@ -212,7 +212,7 @@ class CauseCounter:
                 self._overflow_count += 1
                 return
             self._accumulators[letter.cause] = _CauseAccumulator(letter.writer)
-        self._accumulators[letter.cause].take(letter)
+        self._accumulators[letter.cause].add(letter)
 
     def _limit_warnings(self) -> list[str]:
         """Return a message for each counting limit that was reached."""
@@ -232,5 +232,5 @@ async def writer_of(brokers: Brokers, topic: str) -> str | None:
 
     Raises AdapterError if the topic cannot be read.
     """
-    letters = map(letter_of, await (await TopicLog.of(brokers, topic)).newest(_SAMPLE_OFFSETS))
+    letters = map(letter_of, await (await TopicLog.open(brokers, topic)).newest(_SAMPLE_OFFSETS))
     return next((letter.writer for letter in letters if letter.writer is not None), None)

@@ -6,9 +6,11 @@ from collections.abc import Callable
 from typing import Final
 
 from ktui.adapters.records.record import Record
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 
+@method_aliases(owns="is_failure_header")
 @frozen(eq=False)
 class Convention:
     """The names of the headers that one framework adds to dead letters.
@@ -49,7 +51,7 @@ class Convention:
     root_cause: tuple[str, str] = ("", "")
     """The headers with the class and the message of the underlying exception, for writers without a trace."""
 
-    def owns(self, header: str) -> bool:
+    def is_failure_header(self, header: str) -> bool:
         """Return whether this framework adds the header to describe a failure."""
         names = (
             self.sign,

@@ -26,6 +26,7 @@ from ktui.adapters.client.reader import OffsetOutOfRangeError
 from ktui.adapters.common.errors import AuthorizationError, ConfigError
 from ktui.adapters.dead_letters.letter import LetterId
 from ktui.adapters.dead_letters.topic_log import Brokers, TopicLog
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _DIRECTORY: Final = "sent-back"
@@ -61,6 +62,7 @@ class Ending(Enum):
     UNTOLD = "it was sent without a transaction, or its records cannot be read from the target topic"
 
 
+@method_aliases(end_last="resolve_pending")
 @dataclass
 class Sent:
     """The contents of a topic's journal: the dead letters sent back, and any batch that is still pending."""
@@ -71,7 +73,7 @@ class Sent:
     by_target: dict[str | None, set[LetterId]] = field(default_factory=dict)
     """The sent dead letters by target topic. The key is None if the journal did not record the topic."""
 
-    def end_last(self, *, is_stored: bool) -> None:
+    def resolve_pending(self, *, is_stored: bool) -> None:
         """Clear the pending batch, first marking its dead letters as sent if `is_stored` is true."""
         if self.last is not None and is_stored:
             self.letters.update(self.last.letters)
@@ -112,7 +114,7 @@ def read_journal(path: Path) -> Sent:
 def _apply_entry(sent: Sent, entry: Mapping[str, Any]) -> None:
     """Update the journal state with one entry, which either begins a batch or records its outcome."""
     if "stored" in entry:
-        sent.end_last(is_stored=bool(entry["stored"]))
+        sent.resolve_pending(is_stored=bool(entry["stored"]))
         return
     letters = tuple(
         (int(partition), int(offset), int(timestamp)) for partition, offset, timestamp in entry["letters"]
@@ -149,6 +151,7 @@ async def ending_of(brokers: Brokers, batch: Batch) -> Ending:
     return Ending.UNTOLD
 
 
+@method_aliases(renew="compact")
 class Journal:
     """A writer for a topic's send-back journal, for use by the one process that is sending.
 
@@ -170,7 +173,7 @@ class Journal:
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
             yield
 
-    def renew(self, firsts: Mapping[int, int]) -> None:
+    def compact(self, firsts: Mapping[int, int]) -> None:
         """Rewrite the journal atomically, dropping any incomplete line and the dead letters before the offsets
         in `firsts`.
         """
@@ -204,7 +207,7 @@ class Journal:
 
     def end(self, *, is_stored: bool) -> None:
         """Record whether the pending batch was stored."""
-        self.sent.end_last(is_stored=is_stored)
+        self.sent.resolve_pending(is_stored=is_stored)
         _write_entries(self._path, "a", {"stored": is_stored})
 
 

@@ -206,7 +206,7 @@ def own_headers(headers: Headers) -> Headers:
     return tuple(
         (name, value)
         for name, value in headers
-        if name != SENT_BACK and not any(convention.owns(name) for convention in conventions)
+        if name != SENT_BACK and not any(convention.is_failure_header(name) for convention in conventions)
     )
 
 

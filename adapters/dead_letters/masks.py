@@ -25,18 +25,18 @@ def origin_headers(headers: Headers) -> Headers:
 class LetterMasks(Masks):
     """Masks that also apply the source topic's rules to any record whose headers identify it as a dead letter."""
 
-    def rules_of(
+    def rules_for(
         self, topic: str, part: RecordPart, headers: Sequence[tuple[str, bytes | None]] = ()
     ) -> tuple[MaskRule, ...]:
         """Return the mask rules for the record's own topic and for each source topic named in its headers."""
-        rules = super().rules_of(topic, part)
+        rules = super().rules_for(topic, part)
         for name, value in headers if self.rules else ():
             if value and name in _SOURCE_TOPIC_HEADERS:
-                rules += super().rules_of(value.decode(errors="replace"), part)
+                rules += super().rules_for(value.decode(errors="replace"), part)
         return rules
 
-    def shown_headers(self, topic: str, headers: Headers) -> Headers:
+    def mask_headers(self, topic: str, headers: Headers) -> Headers:
         """Return the headers for display, hiding those that contain a copy of a masked key or value."""
-        if not any(self.rules_of(topic, part, headers) for part in RecordPart):
+        if not any(self.rules_for(topic, part, headers) for part in RecordPart):
             return headers
         return tuple((name, MASK.encode() if name in _RAW_DATA_HEADERS else value) for name, value in headers)

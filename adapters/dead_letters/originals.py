@@ -11,6 +11,7 @@ from ktui.adapters.dead_letters.letter import Letter, known_time
 from ktui.adapters.dead_letters.topic_log import SMALL_BLOCK, Brokers, TopicLog
 from ktui.adapters.records.reading.record_stream import END_OF_LOG
 from ktui.adapters.records.record import Record
+from ktui.aliases import method_aliases
 
 NOT_NAMED: Final = "no header identifies the original record"
 GONE: Final = "the original record is no longer in its topic"
@@ -23,6 +24,7 @@ _MAX_CACHE_BYTES: Final = 32 << 20
 """The memory limit for the decoded records of all cached blocks."""
 
 
+@method_aliases(of="fetch")
 class Originals:
     """A fetcher of original records for one pass over a topic's dead letters.
 
@@ -37,7 +39,7 @@ class Originals:
         self._retained: dict[str, dict[int, range]] = {}
         """The offsets that each partition has, for topics in which an original was missing."""
 
-    async def of(self, letter: Letter) -> Record | str:
+    async def fetch(self, letter: Letter) -> Record | str:
         """Return the dead letter's original record, or a message that explains why it is unavailable.
 
         Raises AdapterError if the failure may be temporary.
@@ -74,7 +76,7 @@ class Originals:
             return GONE
         offsets, records, reason = self._blocks.get((topic, partition), (range(0), {}, GONE))
         if offset not in offsets:
-            block = await log.block(partition, range(offset, END_OF_LOG), SMALL_BLOCK)
+            block = await log.read_block(partition, range(offset, END_OF_LOG), SMALL_BLOCK)
             records = {record.offset: record for record in block.records}
             reason = (
                 GONE if block.damage is None else f"the original record could not be read ({block.damage})"

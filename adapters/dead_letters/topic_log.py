@@ -74,7 +74,7 @@ class TopicLog:
         )
 
     @classmethod
-    async def of(cls, brokers: Brokers, name: str) -> Self:
+    async def open(cls, brokers: Brokers, name: str) -> Self:
         """Look up a topic by name and return a reader for it. Raises RequestError if it does not exist."""
         return cls(brokers, await _require_topic(brokers, name))
 
@@ -98,7 +98,7 @@ class TopicLog:
         }
         return {partition: result.offsets for partition, result in readable.items()}
 
-    async def block(self, partition: int, offsets: range, size: int = SMALL_BLOCK) -> Block:
+    async def read_block(self, partition: int, offsets: range, size: int = SMALL_BLOCK) -> Block:
         """Fetch the first block of records in a partition's offset range."""
         stream = RecordStream(
             self.reader, partition, offsets, fetch_bytes=size, decoded_bytes=_BLOCK_DECODED_BYTES
@@ -167,7 +167,7 @@ class TopicLog:
             self.faults[partition] = _STILL_OPEN if stream.is_held_back else truncated
         return not stream.is_done
 
-    def fault_sentences(self) -> tuple[str, ...]:
+    def error_messages(self) -> tuple[str, ...]:
         """Return one message for each reason that part of the topic could not be read."""
         by_reason: dict[str, list[str]] = {}
         for partition, reason in sorted(self.faults.items()):

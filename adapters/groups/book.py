@@ -38,6 +38,7 @@ from ktui.adapters.groups.reading import GroupTold
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.groups.unread import Found
 from ktui.adapters.groups.view import GroupsView
+from ktui.aliases import method_aliases
 
 T = TypeVar("T")
 
@@ -66,6 +67,12 @@ class _TimedReport(NamedTuple):
     read_at: float
 
 
+@method_aliases(
+    ask_records="offsets_to_fetch",
+    habits_in_steps="commit_patterns_in_steps",
+    places_in_steps="offsets_to_fetch_in_steps",
+    standing_in_steps="unchanged_offsets_in_steps",
+)
 class GroupStore:
     """A store that merges responses about consumer groups into an immutable snapshot.
 
@@ -166,7 +173,7 @@ class GroupStore:
 
     def coordinated_by(self, broker: int) -> tuple[GroupListed, ...]:
         """Return the groups that the broker last listed."""
-        return self._lists.of(broker)
+        return self._lists.groups_of(broker)
 
     def _publish_lists(self, expected: Collection[int], *, is_new: bool) -> None:
         """Publish the merged group list if it changed, and drop deleted groups and the failures of departed brokers."""
@@ -228,7 +235,7 @@ class GroupStore:
         """Return the last known committed offsets by group, to pass to `take_ends` later."""
         return {name: self.offsets_of(name) for name in names if name in self._reports}
 
-    def standing_in_steps(self, names: Iterable[str]) -> Steps[Mapping[str, CommittedOffsets]]:
+    def unchanged_offsets_in_steps(self, names: Iterable[str]) -> Steps[Mapping[str, CommittedOffsets]]:
         """Return each group's committed offsets that have not moved since the last sample.
 
         Only these offsets can be overtaken by retention.
@@ -287,17 +294,17 @@ class GroupStore:
         self._mark_dirty(committed, has_lag=True)
         yield from self._prune_ranges()
 
-    def ask_records(self, names: Iterable[str]) -> set[PartitionOffset]:
+    def offsets_to_fetch(self, names: Iterable[str]) -> set[PartitionOffset]:
         """Return the offsets of the first unread records that must be fetched to compute the groups' time lag."""
-        return at_once(self.places_in_steps(names))
+        return at_once(self.offsets_to_fetch_in_steps(names))
 
-    def places_in_steps(self, names: Iterable[str]) -> Steps[set[PartitionOffset]]:
+    def offsets_to_fetch_in_steps(self, names: Iterable[str]) -> Steps[set[PartitionOffset]]:
         """Return the offsets of the first unread records that must be fetched, incrementally."""
         positions: set[PartitionOffset] = set()
         pace = StepPace()
         for name in names:
             for key, series in self._series.get(name, {}).items():
-                offset = series.ask(self._ranges.written(key, series.first_unread))
+                offset = series.next_fetch_offset(self._ranges.written(key, series.first_unread))
                 if offset is not None:
                     positions.add(PartitionOffset(*key, offset))
                 if pace.is_over():
@@ -316,18 +323,18 @@ class GroupStore:
             for key, series in self._series.get(name, {}).items():
                 record = found.get(PartitionOffset(*key, series.asked))
                 if record is not None:
-                    series.take(record)
+                    series.set_first_record(record)
                     self._mark_dirty((name,))
                 if pace.is_over():
                     yield
                     pace.restart()
 
-    def habits_in_steps(self, name: str, habits: Habits) -> Steps[None]:
+    def commit_patterns_in_steps(self, name: str, habits: Habits) -> Steps[None]:
         """Store how the group committed before monitoring began, as read from `__consumer_offsets`."""
         series, clock_offset_s = self._series.get(name, {}), _clock_offset_s()
         for key in habits.of.keys() & series.keys():
             offset, moved_at, paused_s = habits.of[key]
-            series[key].learn(offset, moved_at - clock_offset_s, paused_s)
+            series[key].set_commit_pattern(offset, moved_at - clock_offset_s, paused_s)
         if name in self._reports and habits.behind_since is not None:
             self._behind_since[name] = habits.behind_since
         detail = self.view.details.get(name)

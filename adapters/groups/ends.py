@@ -177,7 +177,7 @@ async def _list_offsets(
     line = OffsetsLine(pool, leader, timeout_s=ANSWER_S)
     found: dict[TopicPartition, T] = {}
     for chunk in in_pieces(parts, MOST_PARTITIONS):
-        response = await line.ask(Request(tuple(chunk), at))
+        response = await line.send(Request(tuple(chunk), at))
         decoded = (await in_steps(decode(response.version, response.data))).answer
         rows = decoded.rows
         for name, first, end in rows.topics:

@@ -16,6 +16,7 @@ from typing import Final
 
 from ktui.adapters.common.steps import StepPace, Steps, at_once, equal_in_steps, sorted_in_steps
 from ktui.adapters.groups.model import GroupListed
+from ktui.aliases import method_aliases
 
 SETTLES_S: Final = 1.0
 """The time that a broker may need to learn which groups it now coordinates."""
@@ -25,6 +26,7 @@ _NEVER: Final = float("-inf")
 _NAME: Final = attrgetter("name")
 
 
+@method_aliases(of="groups_of")
 class GroupLists:
     """The merged group lists of all brokers. `by_name` holds every group, sorted by name."""
 
@@ -66,7 +68,7 @@ class GroupLists:
         """Return whether the broker has listed its groups and responded to the latest request."""
         return broker in self._lists and broker not in self._unresponsive
 
-    def of(self, broker: int) -> tuple[GroupListed, ...]:
+    def groups_of(self, broker: int) -> tuple[GroupListed, ...]:
         """Return the groups that the broker last listed."""
         return self._lists.get(broker, ())
 

@@ -33,6 +33,7 @@ from ktui.adapters.groups.model import (
 from ktui.adapters.groups.off_by_one import was_at_end
 from ktui.adapters.groups.ranges import Ranges, Written
 from ktui.adapters.groups.unread import FirstRecord
+from ktui.aliases import method_aliases
 
 WINDOW_S: Final = 60.0
 """The length of the evaluation window."""
@@ -129,6 +130,12 @@ class _FetchedRecord(NamedTuple):
     read_at: float
 
 
+@method_aliases(
+    ask="next_fetch_offset",
+    learn="set_commit_pattern",
+    take="set_first_record",
+    waits="is_blocked_by_transaction",
+)
 class Series:
     """The lag samples and commit timing of one partition of one group.
 
@@ -204,7 +211,7 @@ class Series:
             return False
         since = min(self._seen_ms / 1000, inf if read.written_at is None else read.written_at)
         is_old = numbers[-_WIDTH] / 1000 - since >= LATE_S
-        return is_old and self.has_unread and not (self.waits or read.record.is_denied)
+        return is_old and self.has_unread and not (self.is_blocked_by_transaction or read.record.is_denied)
 
     def reaches_end(self) -> bool | None:
         """Return True if a commit has reached the end offset, False if one stopped short, or None without evidence."""
@@ -235,7 +242,7 @@ class Series:
             if self._paused_s == _UNKNOWN:
                 self._paused_s = _AWAITING_FULL_PAUSE
 
-    def learn(self, offset: int, moved_at: float, paused_s: float | None) -> None:
+    def set_commit_pattern(self, offset: int, moved_at: float, paused_s: float | None) -> None:
         """Adopt the last commit time and the commit interval from the commit log, if `offset` is still current.
 
         `moved_at` is a `time.monotonic()` value.
@@ -288,7 +295,7 @@ class Series:
         has_unread = self.has_unread and not self._may_be_marker
         behind_s, is_at_least = self._time_lag(key, ranges) if has_unread else (0.0, False)
         standing = self._current_stall(behind_s) if committed > end or has_unread else None
-        status = judged(samples, is_held=is_held, behind_s=behind_s, waits=self.waits)
+        status = judged(samples, is_held=is_held, behind_s=behind_s, waits=self.is_blocked_by_transaction)
         status = settled(status, standing, behind_s)
         if committed > end:
             return GroupPart(*key, committed, end, owner, status=status, start=known_start, standing=standing)
@@ -357,7 +364,7 @@ class Series:
         if self.first_unread >= self._seen_end:
             self._seen_end, self._seen_ms = self._numbers[_END - _WIDTH], self._numbers[-_WIDTH]
 
-    def ask(self, written: Written | None) -> int | None:
+    def next_fetch_offset(self, written: Written | None) -> int | None:
         """Choose and remember the offset to fetch for the age of the first unread record, or return None if
         none is needed.
 
@@ -376,10 +383,12 @@ class Series:
         )
         # For a stalled partition the age is not enough: there may be no record at all, or an open transaction.
         is_progressing = self._numbers[-_WIDTH] - self._still_ms < 1000 * LATE_S
-        if (is_known or (is_precise and is_progressing)) and not self.waits:
+        if (is_known or (is_precise and is_progressing)) and not self.is_blocked_by_transaction:
             return None
         self._fetch_offset = offset
-        self._watched_at = written.at if written is not None and is_precise and not self.waits else None
+        self._watched_at = (
+            written.at if written is not None and is_precise and not self.is_blocked_by_transaction else None
+        )
         return offset
 
     @property
@@ -387,7 +396,7 @@ class Series:
         """Return the offset that `next_fetch_offset` last chose."""
         return self._fetch_offset
 
-    def take(self, record: FirstRecord) -> None:
+    def set_first_record(self, record: FirstRecord) -> None:
         """Store the record that was fetched at the requested offset."""
         now, before = time.monotonic(), self._read
         age_s = None if record.written_ms is None else time.time() - record.written_ms / 1000
@@ -400,7 +409,7 @@ class Series:
         self._update_first_unread()
 
     @property
-    def waits(self) -> bool:
+    def is_blocked_by_transaction(self) -> bool:
         """Return whether an open transaction blocks `read_committed` consumers at the first unread record."""
         read = self._read
         if read is None or read.record.stable is None or read.record.offset != self.first_unread:

@@ -107,7 +107,7 @@ class GroupReader(GroupLister):
             if name is None:
                 return
             patterns = await self._pattern_queue.read(name, self._read_habits)
-            await store.write(store.habits_in_steps(name, patterns))
+            await store.write(store.commit_patterns_in_steps(name, patterns))
 
     def _report_hidden_offsets(self, details: Iterable[GroupDetail]) -> None:
         """Record a single failure for all groups with hidden offsets, since there may be thousands."""
@@ -196,7 +196,7 @@ class GroupReader(GroupLister):
         lagging = [detail for detail in store.view.details.values() if detail.lag != 0]
         lagging.sort(key=lambda detail: detail.lag or 0, reverse=True)
         names = [detail.name for detail in lagging[:MOST_READ]]
-        positions = await store.write(store.places_in_steps(names))
+        positions = await store.write(store.offsets_to_fetch_in_steps(names))
         leaders = await by_leaders(self._snapshot.topics, (position[:2] for position in positions))
 
         async def fetch_from_leader(parts: Parts) -> None:

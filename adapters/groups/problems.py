@@ -40,6 +40,7 @@ from ktui.adapters.groups.model import MOVING_STATES, GroupDetail, GroupPart, La
 from ktui.adapters.groups.past.partition_of import OFFSETS, partition_of
 from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
 from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity, key_of
+from ktui.aliases import method_aliases
 
 RECENT_S: Final = 86_400.0
 """A group that was never seen with members is in use if its log shows activity within this time."""
@@ -71,6 +72,7 @@ class _ExplainedAssessment(NamedTuple):
     problems: tuple[Problem, ...] = ()
 
 
+@method_aliases(look="detect")
 class GroupProblems:
     """A detector of consumer group problems that re-evaluates a group only when its details change."""
 
@@ -86,7 +88,7 @@ class GroupProblems:
         self._causes: tuple[list[Broker], Connectors, bool] = ([], {}, False)
         self._problems: list[Problem] = []
 
-    def look(
+    def detect(
         self, view: GroupsView, snapshot: ClusterSnapshot, connectors: Connectors | None = None
     ) -> list[Problem]:
         """Return the current problems of all groups, linked to their possible causes, and update `is_known`."""

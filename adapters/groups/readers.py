@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 
 from ktui.adapters.groups.model import TopicReaders
+from ktui.aliases import method_aliases
 
 
+@method_aliases(told="result")
 class ReadersSoFar:
     """The progress of a search for the groups that consume a topic.
 
@@ -57,7 +59,7 @@ class ReadersSoFar:
             others.discard(broker)
         self._complete.add(broker)
 
-    def told(self, groups_by_broker: Mapping[int, int]) -> TopicReaders:
+    def result(self, groups_by_broker: Mapping[int, int]) -> TopicReaders:
         """Return the consumers found so far, with the progress. `groups_by_broker` holds each broker's group count."""
         self._drop_departed_brokers(groups_by_broker.keys())
         total = sum(groups_by_broker.values())

@@ -40,6 +40,7 @@ from ktui.adapters.groups.requests.list_groups import list_groups
 from ktui.adapters.groups.rounds import LATE_ROUND_S, LEAST_ROUND_S, Rounds
 from ktui.adapters.groups.unread import read_first_records
 from ktui.adapters.groups.view import NOTHING, GroupsView, Wanted
+from ktui.aliases import method_aliases
 
 LIST_S: Final = 10.0
 GROUPS_S: Final = 5.0
@@ -56,6 +57,7 @@ GATHERED_S: Final = 0.05
 _COMMIT_PATTERNS_JOB: Final = CoordinatorJob(JobKind.HABITS, -1)
 
 
+@method_aliases(look_at="set_interest")
 class GroupWatch:
     """A background poller that keeps a `GroupsSnapshot` up to date.
 
@@ -97,7 +99,7 @@ class GroupWatch:
     def view(self) -> GroupsView:
         return self._store.view
 
-    def look_at(self, wanted: Wanted) -> None:
+    def set_interest(self, wanted: Wanted) -> None:
         """Set which group data is visible, and start polling it immediately."""
         if wanted.topic != self._interest.topic:
             self._consumer_search = None if wanted.topic is None else ReadersSoFar(wanted.topic)
@@ -220,7 +222,9 @@ class GroupWatch:
 
     async def _load_commit_patterns(self, name: str, read: ReadHabits) -> None:
         """Read a group's commit patterns from `__consumer_offsets` and store them."""
-        await self._store.write(self._store.habits_in_steps(name, await self._pattern_queue.read(name, read)))
+        await self._store.write(
+            self._store.commit_patterns_in_steps(name, await self._pattern_queue.read(name, read))
+        )
 
     def _is_due(self, job: CoordinatorJob, period_s: float) -> bool:
         """Return whether the job is not running and its interval, scaled by `pace`, has elapsed."""
@@ -375,7 +379,7 @@ class GroupWatch:
             spent += count
             schedule.asked += count
             schedule.spend(spent, self.pace)
-            unchanged = await self._store.write(self._store.standing_in_steps(names))
+            unchanged = await self._store.write(self._store.unchanged_offsets_in_steps(names))
             responses = await asyncio.gather(
                 *(self._try_fetch_ranges(leader, parts, unchanged) for leader, parts in leaders.items())
             )
@@ -407,7 +411,7 @@ class GroupWatch:
         """Fetch and store the queued end offsets from one leader, then queue fetches of first unread records."""
         parts = (await by_leaders(self.snapshot().topics, keys_in(*waiting))).get(leader, {})
         committed, keys = self._store.committed(names), keys_in(*waiting)
-        unchanged = await self._store.write(self._store.standing_in_steps(names))
+        unchanged = await self._store.write(self._store.unchanged_offsets_in_steps(names))
         try:
             ranges = await ranges_of_late(self._pool, leader, parts, unchanged.values())
         except AdapterError:
@@ -422,7 +426,7 @@ class GroupWatch:
     async def _poll_first_unread(self, leader: int, names: Collection[str]) -> None:
         """Fetch and store the groups' first unread records from one leader."""
         topics = self.snapshot().topics
-        positions = await self._store.write(self._store.places_in_steps(names))
+        positions = await self._store.write(self._store.offsets_to_fetch_in_steps(names))
         parts = (await by_leaders(topics, (position[:2] for position in positions))).get(leader, {})
         leader_positions = await places_in(parts, positions)
         if leader_positions:
@@ -448,7 +452,7 @@ class GroupWatch:
     def _publish_consumers(self, search: ReadersSoFar) -> None:
         """Store and publish the current result of the search for a topic's consumers."""
         counts = {broker: len(self._store.coordinated_by(broker)) for broker in self._live_broker_ids()}
-        self._store.take_readers(search.told(counts))
+        self._store.take_readers(search.result(counts))
         self._publish_soon()
 
 

@@ -31,6 +31,7 @@ from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.polling.settings import SettingsPoller
 from ktui.adapters.polling.throttles import ThrottlesPoller
 from ktui.adapters.polling.topics import TopicsPoller, VisibleTopicsPoller
+from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
     from ktui.adapters.rates.sampling.poller import RatesPoller
@@ -44,6 +45,7 @@ LEAST_PACE: Final = 0.25
 MOST_PACE: Final = 60.0
 
 
+@method_aliases(awaited="pending_reads", look_at="set_visible_topics", tell_all="report_all")
 class PollSource:
     """A metadata source that polls brokers and controllers.
 
@@ -89,7 +91,7 @@ class PollSource:
         self.mismatches = MismatchPoller(self.state)
         self.moving = MovesPoller(self.state, snapshot)
         self._snapshot, self._on_rates = snapshot, on_rates
-        self.log_dirs = LogDirsPoller(self.state, self.rates.take_sizes if with_rates else None)
+        self.log_dirs = LogDirsPoller(self.state, self.rates.record_log_sizes if with_rates else None)
         self.visible = VisibleTopicsPoller(self.state, self.topics)
         self._pollers: list[Poller] = [
             self.brokers, self.kind, self.controller, self.each_controller, self.topics, self.visible, self.settings,
@@ -164,7 +166,7 @@ class PollSource:
             self.state.pool.set_bootstrap(await self._find_bootstrap_addresses(self._find_brokers))
         async with asyncio.TaskGroup() as group:
             for poller in self._pollers:
-                group.create_task(poller.keep_asking(), name=f"ask for {poller.what}")
+                group.create_task(poller.run(), name=f"ask for {poller.what}")
 
     async def first_round(self) -> None:
         """Wait until every poller has succeeded or failed once, and every topic's settings have been requested."""
@@ -176,17 +178,17 @@ class PollSource:
         if self.each_controller.is_troubled:
             await self.each_controller.first_round.wait()
         if self.certificates in self._pollers:
-            await self.certificates.ask()
+            await self.certificates.poll()
         if self.throttles in self._pollers:
             await self.throttles.first_round.wait()
         for poller in (self.log_dirs, self.disks):
             if poller in self._pollers:
                 await poller.first_round.wait()
         if self.log_dirs in self._pollers and not self.topics.is_covered:
-            await self.topics.hidden.look_again(self.topics.names, self.topics.bytes)
+            await self.topics.hidden.recheck(self.topics.names, self.topics.bytes)
         self.mismatches.report()
 
-    def awaited(self) -> Mapping[tuple[str, str], str]:
+    def pending_reads(self) -> Mapping[tuple[str, str], str]:
         """Return the reads that the first poll cycle has not finished.
 
         Each key is the `what` and `where` of a read failure, and each value is text that says how much is left.
@@ -211,18 +213,18 @@ class PollSource:
         self._find_error = None
         return addresses
 
-    def look_at(self, topics: Collection[str]) -> None:
+    def set_visible_topics(self, topics: Collection[str]) -> None:
         """Set the topics that are on screen, and poll them immediately."""
         self.state.watched = frozenset(topics)
         self.visible.hurry()
 
     def refresh(self) -> None:
         """Run every poller immediately."""
-        self.settings.ask_all()
+        self.settings.refresh_all()
         for poller in self._pollers:
             poller.hurry()
 
-    def tell_all(self) -> None:
+    def report_all(self) -> None:
         """Discard the cached responses and poll again, so that the full state is reported."""
         self.topics.forget()
         self.visible.forget()
@@ -271,5 +273,5 @@ class PollSource:
         cycle.
         """
         for poller in (self.kind, self.log_dirs):
-            if self.state.troubled(poller.what):
+            if self.state.fault_locations(poller.what):
                 poller.hurry()

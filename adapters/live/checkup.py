@@ -34,6 +34,7 @@ from ktui.adapters.common.errors import (
     LoginHeldBack,
 )
 from ktui.adapters.polling.releases import release_of
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 BOOTSTRAP: Final = "bootstrap"
@@ -48,6 +49,7 @@ _STEP_ORDER: Final = (
 """The connection steps in order. A node reports its API versions before the client authenticates."""
 
 
+@method_aliases(is_well="is_ok")
 @frozen
 class Reached:
     """The result of testing the connection to one address, including the step that failed, if any."""
@@ -70,7 +72,7 @@ class Reached:
     """Set if all steps succeeded, but the address leads to another cluster."""
 
     @property
-    def is_well(self) -> bool:
+    def is_ok(self) -> bool:
         """Return whether every step succeeded and the address leads to the expected cluster."""
         return self.failed is None and self.mismatch is None
 
@@ -80,6 +82,7 @@ class Reached:
         return self.what not in (BOOTSTRAP, CONTROLLER)
 
 
+@method_aliases(is_well="is_ok")
 @frozen
 class Rights:
     """The result of describing the cluster, including the operations that the principal may perform on it.
@@ -94,11 +97,12 @@ class Rights:
     """The reason why the permissions are unknown."""
 
     @property
-    def is_well(self) -> bool:
+    def is_ok(self) -> bool:
         """Return whether the cluster could be described."""
         return self.reason is None
 
 
+@method_aliases(is_well="is_ok")
 @frozen
 class OwnCertificate:
     """The validity period of the client certificate."""
@@ -106,7 +110,7 @@ class OwnCertificate:
     lifetime: Lifetime
 
     @property
-    def is_well(self) -> bool:
+    def is_ok(self) -> bool:
         """Return whether the client certificate is currently valid."""
         return self.lifetime.is_good(time.time())
 
@@ -133,7 +137,7 @@ async def check_up(target: ConnectionConfig, cluster_id: str | None = None) -> A
         checks = [_with_mismatch(check, identity) for check in checks]
         for check in checks:
             yield check
-        if not any(check.is_well for check in checks):
+        if not any(check.is_ok for check in checks):
             return
         description = await _describe_or_error(pool, target.timeout_s)
         if isinstance(description, AdapterError):

@@ -24,6 +24,7 @@ from ktui.adapters.live.supervision import supervise, supervise_watch
 from ktui.adapters.polling.head_start import HeadStart
 from ktui.adapters.polling.poller import QUICK_S
 from ktui.adapters.routes import login_turns
+from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.change import Change
@@ -41,6 +42,7 @@ else:  # defaults of type variables need Python 3.13
     Maker = TypeVar("Maker")
 
 
+@method_aliases(wish="retry_now")
 @dataclass
 class Cluster(Generic[Maker]):
     """The connections and metadata sources of one cluster, and the publisher (`pictures`) of its state.
@@ -59,13 +61,13 @@ class Cluster(Generic[Maker]):
     """Whether sizes on disk are already being polled."""
 
     def __post_init__(self) -> None:
-        self.lock = Lock.of(self.target)
+        self.lock = Lock.from_config(self.target)
         self.pictures.on_lost = self._report_all
 
     def _report_all(self) -> None:
         """Make all sources report their full state again after an event was lost, since they report only changes."""
         for source in self.sources:
-            source.tell_all()
+            source.report_all()
 
     @cached_property
     def operator(self) -> Operator:
@@ -104,7 +106,7 @@ class Cluster(Generic[Maker]):
         from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
 
         if isinstance(change, UnregisterBroker):
-            self.pictures.between_pictures(partial(self.pictures.reducer.forget_broker, change.broker))
+            self.pictures.run_with_reducer(partial(self.pictures.reducer.forget_broker, change.broker))
 
     def _known_size(self, topic: str) -> int | None:
         """Return the topic's size in bytes from the latest snapshot, or None if it is unknown."""
@@ -130,7 +132,10 @@ class Cluster(Generic[Maker]):
 
         members = ConnectMembers(self.pool, self.pictures.snapshot)
         return ConnectorWatches(
-            workers_of(self.target), self.pictures.take_connectors, self._state_times, members.marked
+            workers_of(self.target),
+            self.pictures.take_connectors,
+            self._state_times,
+            members.mark_departed_workers,
         )
 
     async def _state_times(self, connectors: Sequence[Connector]) -> Mapping[Part, float] | None:
@@ -203,7 +208,7 @@ class Cluster(Generic[Maker]):
         """
         return self.pool.login_wait_s
 
-    def wish(self) -> None:
+    def retry_now(self) -> None:
         """Retry all of this cluster's connections immediately, even after failed authentication."""
         # Only this cluster's addresses: a process may serve many clusters, whose rejected credentials stay on hold.
         urls = filter(None, (self.target.schema_registry, *self.target.metrics_urls.values()))

@@ -21,12 +21,14 @@ from ktui.adapters.common.yield_to_screen import ScreenPriority, yielding_loop
 from ktui.adapters.groups.view import Wanted
 from ktui.adapters.live.connect import Cluster, make_cluster
 from ktui.adapters.live.picture import ClusterPicture, OnPicture, PictureMaker
+from ktui.aliases import method_aliases
 
 log = logging.getLogger(__name__)
 
 T = TypeVar("T")
 
 
+@method_aliases(wish="retry_now")
 class Feed:
     """A live cluster that runs on a background thread. The UI thread creates and controls it."""
 
@@ -95,11 +97,11 @@ class Feed:
         """Set the topics that are on screen, which are polled more often."""
         visible = frozenset(topics)
         for source in self.cluster.sources:
-            self._call_on_loop(source.look_at, visible)
+            self._call_on_loop(source.set_visible_topics, visible)
 
     def look_at_groups(self, wanted: Wanted) -> None:
         """Set the groups that are on screen. No other groups are polled."""
-        self._call_on_loop(self.cluster.groups.look_at, wanted)
+        self._call_on_loop(self.cluster.groups.set_interest, wanted)
 
     def pin(self, topics: Sequence[str]) -> None:
         """Keep a per-partition rate history for these topics even when they are not visible. List the most
@@ -113,9 +115,9 @@ class Feed:
             self._call_on_loop(source.refresh)
         self._call_on_loop(self.cluster.groups.refresh)
 
-    def wish(self) -> None:
+    def retry_now(self) -> None:
         """Reconnect immediately, and retry failed authentication."""
-        self._call_on_loop(self.cluster.wish)
+        self._call_on_loop(self.cluster.retry_now)
 
     def login_wait_s(self) -> float:
         """Return the seconds until failed authentication is retried: 0 if it has not failed, or infinity for never."""

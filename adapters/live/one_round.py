@@ -18,6 +18,7 @@ from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoResponseE
 from ktui.adapters.live.connect import Cluster, make_cluster, require_one_cluster
 from ktui.adapters.live.snapshot_maker import SnapshotMaker
 from ktui.adapters.polling.head_start import HeadStart
+from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.operator import Operator
@@ -31,6 +32,7 @@ TOPICS: Final = "topics"
 """The `what` of the failure reported when the topics could not be read."""
 
 
+@method_aliases(as_reached="with_reachability", reached="wait_until_reachable", silence="connection_error")
 class OpenCluster:
     """A cluster opened for a command. Its sources run until it is closed."""
 
@@ -94,7 +96,7 @@ class OpenCluster:
         lacks_settings = self._cluster.poll.settings.has_failed and snapshot.topics.health.unjudged > 0
         return self._mark_partial(snapshot) if has_timed_out or lacks_settings else snapshot
 
-    async def as_reached(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+    async def with_reachability(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Return the snapshot corrected by direct connection attempts to the brokers.
 
         A fault is added if no advertised address is reachable. Brokers that refuse connections are marked as
@@ -104,7 +106,7 @@ class OpenCluster:
             return (
                 snapshot if snapshot.listener_fault else replace(snapshot, faults=(fault, *snapshot.faults))
             )
-        refusing = await self._cluster.poll.kind.refusing()
+        refusing = await self._cluster.poll.kind.find_refusing_brokers()
         if not refusing:
             return snapshot
         brokers = (
@@ -134,7 +136,7 @@ class OpenCluster:
 
     def _mark_partial(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Return the snapshot marked as partial, with a fault for each part that was not read in time."""
-        pending = dict(self._cluster.poll.awaited())
+        pending = dict(self._cluster.poll.pending_reads())
         zookeeper = self._cluster.zookeeper
         if zookeeper is not None and zookeeper.last_error() is None and not zookeeper.has_read_members:
             pending["ZooKeeper", "cluster"] = ""
@@ -150,7 +152,7 @@ class OpenCluster:
         return replace(snapshot, faults=(*snapshot.faults, *timeouts), is_partial=True)
 
     @property
-    def silence(self) -> AdapterError | None:
+    def connection_error(self) -> AdapterError | None:
         """Return the error if no source is responding, in which case the latest snapshot is stale. Otherwise
         return None.
         """
@@ -164,7 +166,7 @@ class OpenCluster:
         assert timeline is not None, "the cluster was opened without a timeline"
         return timeline
 
-    async def reached(self) -> None:
+    async def wait_until_reachable(self) -> None:
         """Wait until a broker of the expected cluster has responded, but not for the topics.
 
         Raises the same errors as `snapshot`.
@@ -240,7 +242,7 @@ class OpenCluster:
     def _raise_if_failed(self) -> None:
         """Raise an error if this is the wrong cluster, or if no source responds and no brokers are known."""
         self._raise_if_wrong_cluster()
-        if (error := self.silence) is not None and not self._publisher.snapshot().brokers_loaded:
+        if (error := self.connection_error) is not None and not self._publisher.snapshot().brokers_loaded:
             raise error
 
     async def _wait_for_change(self, first_round: asyncio.Task[None]) -> None:
@@ -313,7 +315,7 @@ async def open_cluster(
     live_cluster.poll.topics.hidden.counts_at_any_size = at_any_size
     live_cluster.poll.internal_topics.is_on_demand = True
     # Send the next request first, so that the broker works on it while earlier responses are reduced.
-    publisher.is_held = lambda: live_cluster.poll.settings.has_more_to_ask
+    publisher.is_held = lambda: live_cluster.poll.settings.has_unrequested_topics
     cluster = OpenCluster(live_cluster, changed, with_connectors=with_connectors, for_change=for_change)
     try:
         yield cluster

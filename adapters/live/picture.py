@@ -32,6 +32,7 @@ from ktui.adapters.problems.limits import OwnLimits
 from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineView
 from ktui.adapters.timeline.timeline import Timeline
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 log = logging.getLogger(__name__)
@@ -105,6 +106,7 @@ class _PendingUpdates:
     seen_at: float
 
 
+@method_aliases(between_pictures="run_with_reducer", stop_telling="remove_listener")
 class PictureMaker(SnapshotMaker):
     """An event sink for all sources that builds the cluster state and publishes it at most every 50 ms.
 
@@ -151,7 +153,7 @@ class PictureMaker(SnapshotMaker):
         """Add a listener for events, rates and cluster states."""
         self._listeners.append(listener)
 
-    def stop_telling(self, listener: PictureListener) -> None:
+    def remove_listener(self, listener: PictureListener) -> None:
         self._listeners = [other for other in self._listeners if other is not listener]
 
     def take_rates(self, view: RatesView) -> None:
@@ -171,7 +173,7 @@ class PictureMaker(SnapshotMaker):
         self._connectors = view
         self._schedule_update()
 
-    def between_pictures(self, work: Callable[[], None]) -> None:
+    def run_with_reducer(self, work: Callable[[], None]) -> None:
         """Run a short function that needs the reducer, either now or when the state being built is finished."""
         if self._is_building:
             self._deferred.append(work)
@@ -248,7 +250,7 @@ class PictureMaker(SnapshotMaker):
             is_complete = False
         snapshot, timeline = reducer.snapshot, reducer.timeline.view
         try:
-            problems = self.problems.look(snapshot, updates.groups, updates.connectors, now=updates.seen_at)
+            problems = self.problems.check(snapshot, updates.groups, updates.connectors, now=updates.seen_at)
         except Exception:
             log.exception("failed to check for problems")
             problems = before.problems.outdated()
@@ -295,7 +297,7 @@ class PictureMaker(SnapshotMaker):
         leader.
         """
         self._resync_timer, self._resynced_at = None, asyncio.get_running_loop().time()
-        self.between_pictures(self.reducer.forget_topics)
+        self.run_with_reducer(self.reducer.forget_topics)
         self.on_lost()
 
     def _schedule_timeline_flush(self) -> None:

@@ -32,6 +32,7 @@ from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
 from ktui.adapters.problems.book import ProblemBook, ProblemsView
 from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
 from ktui.adapters.problems.model import Problem
+from ktui.aliases import method_aliases
 
 OF_THE_MOMENT: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (controllers, certificates)
 """The checks that depend on the time, or on the controllers' positions in the constantly growing metadata log."""
@@ -56,6 +57,7 @@ BY_TOPIC: Final[tuple[Callable[[ClusterSnapshot, OwnLimits], Iterator[Problem]],
 """The per-topic checks. Each combines its excess topics into one problem, leaving out those that the user ignores."""
 
 
+@method_aliases(look="check")
 class ProblemWatch:
     """A detector that runs all problem checks on a cluster's state, skipping the parts that have not changed."""
 
@@ -72,7 +74,7 @@ class ProblemWatch:
         self._checked_snapshot: ClusterSnapshot | None = None
         self._cluster_problems: list[Problem] = []
 
-    def look(
+    def check(
         self,
         snapshot: ClusterSnapshot,
         groups: GroupsView = EMPTY_GROUPS,
@@ -94,16 +96,16 @@ class ProblemWatch:
         found += self.unclean.current(snapshot.unclean_elections, self.limits, now)
         self.changes_at = min(self.changes_at, self.unclean.changes_at)
         found += of_connectors.connector_problems(connectors, now)
-        found += self._groups.look(groups, snapshot, of_connectors.keys_by_group(connectors))
+        found += self._groups.detect(groups, snapshot, of_connectors.keys_by_group(connectors))
         gaps = [*_unchecked_parts(snapshot)]
         gaps += () if self._groups.is_known else ("groups",)
         gaps += () if of_connectors.are_known(connectors) else ("connectors",)
-        return self._tracker.take(self.limits.left(found, now), gaps, now)
+        return self._tracker.take(self.limits.filter_problems(found, now), gaps, now)
 
     def _check_snapshot(self, snapshot: ClusterSnapshot) -> None:
         """Rerun the cluster and topic checks, unless only the quorum has changed since the last snapshot."""
         if self._checked_snapshot is None or not is_same_but_quorum(snapshot, self._checked_snapshot):
-            paced, limits = self._screen.before_each, self.limits
+            paced, limits = self._screen.iterate, self.limits
             found = [problem for check in paced(OF_THE_CLUSTER) for problem in check(snapshot)]
             found += [problem for check in paced(BY_TOPIC) for problem in check(snapshot, limits)]
             self._cluster_problems = found

@@ -27,8 +27,10 @@ from ktui.adapters.common.yield_to_screen import ScreenPriority
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from ktui.adapters.timeline.feed import TimelineFeed
 from ktui.adapters.timeline.timeline import Timeline
+from ktui.aliases import method_aliases
 
 
+@method_aliases(memory="checkpoint", recalling="from_checkpoint")
 class Reducer(SnapshotReducer):
     """A snapshot reducer that also records each change in a timeline, event by event."""
 
@@ -44,7 +46,7 @@ class Reducer(SnapshotReducer):
         self.timeline = timeline or Timeline(screen=screen)
         self._observer = TimelineFeed(self._sources, self.timeline)
 
-    def memory(self) -> Memory:
+    def checkpoint(self) -> Memory:
         """Return all state that future snapshots depend on, so that another reducer can resume from it."""
         snapshot = self.snapshot
         return Memory(
@@ -58,7 +60,7 @@ class Reducer(SnapshotReducer):
         )
 
     @staticmethod
-    def recalling(memory: Memory, timeline: Timeline | None = None) -> Reducer:
+    def from_checkpoint(memory: Memory, timeline: Timeline | None = None) -> Reducer:
         """Create a reducer that resumes from saved state, with a timeline that starts at that point."""
         reducer = Reducer(timeline=timeline)
         reducer._last_controller = memory.controller
@@ -66,7 +68,7 @@ class Reducer(SnapshotReducer):
         reducer._problems.recall(memory.troubles)
         reducer.timeline.elections.record(memory.unclean_elections)
         snapshot = reducer.apply(memory.events)
-        reducer.timeline.forget(memory.taken_at)
+        reducer.timeline.clear(memory.taken_at)
         reducer.snapshot = replace(snapshot, revision=memory.revision, taken_at=memory.taken_at)
         return reducer
 
@@ -78,12 +80,12 @@ class Reducer(SnapshotReducer):
         def stamp(source: SourceName = SourceName.POLL) -> Stamp:
             return Stamp(source, snapshot.taken_at)
 
-        yield from self._modes.told(snapshot)
+        yield from self._modes.to_events(snapshot)
         yield MovingChanged(stamp(), self._moving)
         yield SettingsChanged(stamp(), dict(self._settings))
         for source in BEST_FIRST:  # polled topics would be dropped if the metadata log came after them
             if source in self._sources.views:
-                yield self._sources.views[source].told(stamp(source))
+                yield self._sources.views[source].to_event(stamp(source))
         if snapshot.leader_candidates:
             yield EligibleLeadersObserved(stamp(), snapshot.leader_candidates)
         for source, brokers in self._sources.registered.items():
@@ -94,7 +96,7 @@ class Reducer(SnapshotReducer):
             yield ControllerChanged(stamp(reporter), report.controller, report.reason, report.is_absent)
         yield QuorumObserved(stamp(), snapshot.quorum)
         yield ControllersAsked(stamp(), snapshot.controllers)
-        for broker, (directories, sizes) in self._sizes.told().items():
+        for broker, (directories, sizes) in self._sizes.latest_reports().items():
             yield LogDirsObserved(stamp(), broker, directories, sizes)
         for (source, what, where), fault in self._sources.faults.items():
             details = (fault.reason, fault.blocks, fault.until, fault.is_urgent)

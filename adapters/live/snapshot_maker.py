@@ -77,7 +77,7 @@ class SnapshotMaker:
     def take_connectors(self, view: ConnectorsView) -> None:
         """Ignore connectors, which are not part of a snapshot."""
 
-    def between_pictures(self, work: Callable[[], None]) -> None:
+    def run_with_reducer(self, work: Callable[[], None]) -> None:
         """Run a short function that needs exclusive access to the reducer."""
         work()
 

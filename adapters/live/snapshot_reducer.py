@@ -290,7 +290,7 @@ class SnapshotReducer:
             registered = as_seen_by_us(registered, self._sources.registered.get(SourceName.POLL))
         if brokers_owner is SourceName.POLL and registered is not None and self._sources.is_unanswered:
             registered = tuple(replace(broker, state=BrokerState.MISSING) for broker in registered)
-        brokers = self._brokers.call(registered, reported_topics.shares if is_loaded else {}, seen_at)
+        brokers = self._brokers.update(registered, reported_topics.shares if is_loaded else {}, seen_at)
         missing = {broker.id for broker in brokers if broker.state is BrokerState.MISSING}
         topics = self._served.follow(reported_topics, missing)
         self._problems.follow(topics, seen_at, is_first_look=not before.is_loaded)

@@ -16,6 +16,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.polling.configured import configured_controllers, voters_in
 from ktui.adapters.polling.poller import PollState
+from ktui.aliases import method_aliases
 
 __all__ = ["AGAIN_S", "Controllers", "voters_in"]
 AGAIN_S: Final = 10.0
@@ -27,6 +28,7 @@ HELD_S: Final = 2.0
 """The time to wait for DescribeQuorum before falling back to the brokers' configs."""
 
 
+@method_aliases(learn="add")
 class Controllers:
     """The known controller addresses, with their node IDs where those are known."""
 
@@ -38,7 +40,7 @@ class Controllers:
         self.are_doubtful = True
         """Whether discovery is needed, because it has not run yet or the known addresses did not lead to a leader."""
 
-    def learn(self, addresses: Mapping[int, Address]) -> None:
+    def add(self, addresses: Mapping[int, Address]) -> None:
         """Add or update controller addresses, by node ID, from a response or from the log."""
         self._by_id.update(addresses)
 
@@ -69,7 +71,7 @@ class Controllers:
     async def _discover_from_quorum(self) -> None:
         """Add the controller addresses from a DescribeQuorum response."""
         response = await describe_quorum(self._poll_state.any_broker(Lane.FORWARD))
-        self.learn(
+        self.add(
             {
                 node: next(iter(listeners.values()))
                 for node, listeners in response.listeners.items()
@@ -85,5 +87,5 @@ class Controllers:
             if not self.known():
                 raise
         else:
-            self.learn(configured.by_id)
+            self.add(configured.by_id)
             self._others = tuple(configured.others)

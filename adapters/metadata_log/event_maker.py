@@ -34,7 +34,7 @@ def events_of(
     if journal.has_new_leader:
         events.append(ControllerChanged(stamp, controller_of(state)))
     if journal.has_new_brokers:
-        events.append(BrokersChanged(stamp, state.members.told(), is_whole=True))
+        events.append(BrokersChanged(stamp, state.members.list_brokers(), is_whole=True))
     events.extend(
         ConfigsChanged(stamp, kind, name, changes) for (kind, name), changes in journal.configs.items()
     )
@@ -42,7 +42,7 @@ def events_of(
         events.append(AclsChanged(stamp, journal.acls_added, journal.acls_removed))
     affected = _topics_with_new_settings(journal, state, topics)
     if affected:
-        events.append(SettingsChanged(stamp, state.settings.of_all(affected)))
+        events.append(SettingsChanged(stamp, state.settings.resolve_all(affected)))
     if topics or is_complete:
         replaced = TopicsReplaced(
             stamp, topics.changed, topics.removed, is_complete, topics.unclean, topics.steps

@@ -34,6 +34,7 @@ from ktui.adapters.metadata_log.image import MetadataImage
 from ktui.adapters.metadata_log.leading import Leading
 from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.polling.poller import PollState
+from ktui.aliases import method_aliases
 
 WAIT_S: Final = 1.0
 """The maximum wait of a fetch. An idle log grows twice per second, so a longer silence calls for a liveness check."""
@@ -42,6 +43,7 @@ FetchSlice = Callable[[int], Awaitable[SnapshotSlice]]
 """A function that fetches the bytes of a snapshot from a given position."""
 
 
+@method_aliases(forget="reset")
 class LogFollower:
     """A reader that loads the metadata log and then follows it, emitting cluster events.
 
@@ -75,9 +77,9 @@ class LogFollower:
             image = await self._load_image()
         stamp = self._stamp()
         if before is None:
-            events = await in_steps(image.whole(stamp))
+            events = await in_steps(image.full_state_events(stamp))
         else:
-            events = await in_steps(image.since(before, stamp))
+            events = await in_steps(image.events_since(before, stamp))
         if gap is not None:
             reason = f"{gap}; changes from offset {previous_offset:,} to {self._tail.applied:,} are unknown"
             events.insert(0, Gap(stamp, reason))
@@ -92,20 +94,20 @@ class LogFollower:
             await self.load(sink, gap="the log was truncated before ktui could read it")
             return
         if fetched.diverging is not None:
-            if not self._tail.diverge(fetched.diverging.end_offset, fetched.diverging.epoch):
+            if not self._tail.truncate(fetched.diverging.end_offset, fetched.diverging.epoch):
                 await self.load(sink, gap="the controllers' metadata log has been replaced")
             return
         sink(self._leader_change_events(self._stamp()))
         for batch in self._take_committed(self._tail, fetched):
             try:
                 with kept(least=WORTH_KEEPING):
-                    events = await in_steps(self.image.taking(batch, seen_at=time.time()))
+                    events = await in_steps(self.image.apply_batch_in_steps(batch, seen_at=time.time()))
             except BaseException:
-                self.forget()  # the batch may be half applied
+                self.reset()  # the batch may be half applied
                 raise
             sink(events)
 
-    def forget(self) -> None:
+    def reset(self) -> None:
         """Discard the image, so that the next load reports the complete state."""
         self.image, self.must_load = None, True
 
@@ -120,7 +122,7 @@ class LogFollower:
             while True:
                 fetched = await pending_fetch
                 if self._poll_state.log.is_pending:
-                    self._poll_state.log.put(LogState.LOADING)
+                    self._poll_state.log.set_state(LogState.LOADING)
                 if fetched.snapshot is not None:
                     tail, image = (
                         Tail(fetched.snapshot.end_offset, fetched.snapshot.epoch),
@@ -141,7 +143,7 @@ class LogFollower:
                     pending_fetch = self._start_fetch(tail)
                     await asyncio.sleep(0)
                 for batch in committed:
-                    await in_steps(image.loading(batch, is_snapshot=False))
+                    await in_steps(image.load_batch(batch, is_snapshot=False))
                 if is_caught_up:
                     self._tail = tail
                     return image
@@ -175,7 +177,7 @@ class LogFollower:
                     cluster_id=self._poll_state.expected_cluster_id,
                 )
 
-            return await self.leading.ask(ask, wait_s=WAIT_S)
+            return await self.leading.send(ask, wait_s=WAIT_S)
 
         return slice_from
 
@@ -202,10 +204,10 @@ class LogFollower:
 
         if self._poll_state.cluster_id != self._cluster_id:
             if self._cluster_id is not None:
-                self.leading.forget()
+                self.leading.reset()
             self._cluster_id = self._poll_state.cluster_id
-        fetched = await self.leading.ask(ask, wait_s=wait_s)
-        self.leading.note(fetched.leader)
+        fetched = await self.leading.send(ask, wait_s=wait_s)
+        self.leading.update_leader(fetched.leader)
         self._high_watermark = fetched.high_watermark
         return fetched
 
@@ -218,7 +220,7 @@ class LogFollower:
             tail.read(fetched.records)
         except Damaged as error:
             raise ProtocolError(f"metadata log: {error}") from error
-        return tail.committed(fetched.high_watermark)
+        return tail.pop_committed(fetched.high_watermark)
 
     def _leader_change_events(self, stamp: Stamp) -> Sequence[ClusterEvent]:
         """Return a controller event if the leader or epoch differs from the last one reported.
@@ -239,6 +241,7 @@ class LogFollower:
         return Stamp(SourceName.METADATA_LOG, time.time(), position=self._tail.applied - 1)
 
 
+@method_aliases(committed="pop_committed", diverge="truncate")
 class Tail:
     """A buffer for the end of the metadata log that holds batches until they are committed, across leader changes.
 
@@ -272,7 +275,7 @@ class Tail:
                 raise Damaged(0, f"batch {batch.base_offset} does not follow offset {self.next_offset}")
             self._held.append(batch)
 
-    def committed(self, high_watermark: int) -> list[LogBatch]:
+    def pop_committed(self, high_watermark: int) -> list[LogBatch]:
         """Remove and return the buffered batches below the high watermark, in order."""
         ready: list[LogBatch] = []
         while self._held and self._held[0].last_offset < high_watermark:
@@ -281,7 +284,7 @@ class Tail:
             ready.append(batch)
         return ready
 
-    def diverge(self, end_offset: int, epoch: int) -> bool:
+    def truncate(self, end_offset: int, epoch: int) -> bool:
         """Drop the buffered batches that the leader does not have.
 
         Returns False if the logs diverge in batches that were already released.
@@ -344,5 +347,5 @@ async def _load_batches(
             raise ProtocolError(f"FetchSnapshot: {error}") from error
         if batch is None:
             return bytes(data[position:]), last
-        await in_steps(image.loading(batch))
+        await in_steps(image.load_batch(batch))
         last = batch

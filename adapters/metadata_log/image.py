@@ -27,11 +27,19 @@ from ktui.adapters.metadata_log.event_maker import difference, events_of, everyt
 from ktui.adapters.metadata_log.journal import Journal
 from ktui.adapters.metadata_log.state import ClusterState
 from ktui.adapters.metadata_log.topics_image import TopicsChange
+from ktui.aliases import method_aliases
 
 _CLOCK_CHECK_INTERVAL: Final = 256
 """The number of changes applied between checks of the time slice."""
 
 
+@method_aliases(
+    loading="load_batch",
+    since="events_since",
+    take="apply_batch",
+    taking="apply_batch_in_steps",
+    whole="full_state_events",
+)
 class MetadataImage:
     """A state machine that applies metadata log batches and returns cluster events. `state` is the result so far."""
 
@@ -45,13 +53,13 @@ class MetadataImage:
         self._transaction: list[MetadataChange] | None = None
         """The changes buffered in the open transaction, or None outside a transaction."""
 
-    def take(self, batch: LogBatch, *, seen_at: float) -> list[ClusterEvent]:
+    def apply_batch(self, batch: LogBatch, *, seen_at: float) -> list[ClusterEvent]:
         """Apply a batch and return its events, stamped with its offsets and time. `seen_at` is in seconds since
         the epoch.
         """
-        return at_once(self.taking(batch, seen_at=seen_at))
+        return at_once(self.apply_batch_in_steps(batch, seen_at=seen_at))
 
-    def taking(self, batch: LogBatch, *, seen_at: float) -> Steps[list[ClusterEvent]]:
+    def apply_batch_in_steps(self, batch: LogBatch, *, seen_at: float) -> Steps[list[ClusterEvent]]:
         """Apply a batch and return its events, yielding to the event loop."""
         at = batch.timestamp_ms / 1000
         yield from self._apply(batch, at)
@@ -59,18 +67,18 @@ class MetadataImage:
         stamp = Stamp(SourceName.METADATA_LOG, seen_at, at, batch.last_offset, batch.base_offset)
         return events_of(stamp, self._drain_journal(), self.state, topics)
 
-    def loading(self, batch: LogBatch, *, is_snapshot: bool = True) -> Steps[None]:
+    def load_batch(self, batch: LogBatch, *, is_snapshot: bool = True) -> Steps[None]:
         """Apply a batch of a snapshot, or of the log after it, without producing events. Yields to the event loop."""
         yield from self._apply(batch, None if is_snapshot else batch.timestamp_ms / 1000)
 
-    def whole(self, stamp: Stamp) -> Steps[list[ClusterEvent]]:
+    def full_state_events(self, stamp: Stamp) -> Steps[list[ClusterEvent]]:
         """Finish loading and return the events that describe the complete state, yielding to the event loop."""
         yield from self.state.topics.finish()
         self._drain_journal()
         journal, topics = everything(self.state)
         return events_of(stamp, journal, self.state, topics, is_complete=True)
 
-    def since(self, older: MetadataImage, stamp: Stamp) -> Steps[list[ClusterEvent]]:
+    def events_since(self, older: MetadataImage, stamp: Stamp) -> Steps[list[ClusterEvent]]:
         """Finish loading and return the events for the differences from an older image, yielding to the event loop."""
         yield from self.state.topics.finish()
         self._drain_journal()
@@ -104,8 +112,8 @@ class MetadataImage:
             buffered, self._transaction = self._transaction, [] if change is TransactionMark.BEGIN else None
             if change is TransactionMark.END:
                 for pending in buffered or ():
-                    self.state.put(pending, epoch, at)
+                    self.state.apply(pending, epoch, at)
         elif self._transaction is not None and not isinstance(change, LeaderElected | UnreadableRecord):
             self._transaction.append(change)
         else:
-            self.state.put(change, epoch, at)
+            self.state.apply(change, epoch, at)

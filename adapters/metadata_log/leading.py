@@ -19,6 +19,7 @@ from ktui.adapters.common.errors import (
     RequestError,
 )
 from ktui.adapters.metadata_log.controllers import Controllers
+from ktui.aliases import method_aliases
 
 T = TypeVar("T")
 
@@ -27,6 +28,7 @@ ANSWER_S: Final = 1.5
 NO_LEADER: Final = "the controller quorum has no leader"
 
 
+@method_aliases(ask="send", forget="reset", note="update_leader")
 class Leading:
     """A client that sends requests to the quorum leader, trying each controller in turn if the leader is unknown."""
 
@@ -38,7 +40,7 @@ class Leading:
         self._pool = pool
         self._controllers = controllers
 
-    async def ask(self, question: Callable[[Link, int], Awaitable[T]], *, wait_s: float = 0.0) -> T:
+    async def send(self, question: Callable[[Link, int], Awaitable[T]], *, wait_s: float = 0.0) -> T:
         """Call `question` with a link to the leader and the leader epoch, finding the leader first if necessary.
 
         Raises ConnectFailed, NoResponseError or RequestError if no controller leads to a leader.
@@ -75,16 +77,16 @@ class Leading:
                 return response
         self._controllers.are_doubtful = True
         if all(map(_is_unreachable_or_foreign, failures)):
-            self.forget()
+            self.reset()
         raise _summarise_failures(failures)
 
-    def forget(self) -> None:
+    def reset(self) -> None:
         """Forget the leader and epoch, because an unreachable or replaced cluster may restart its epochs from 1."""
         self.epoch, self.leader, self.address = 0, None, None
 
-    def note(self, leader: Leader) -> None:
+    def update_leader(self, leader: Leader) -> None:
         """Update the leader, the epoch and the controller addresses from a response by the leader."""
-        self._controllers.learn(leader.addresses)
+        self._controllers.add(leader.addresses)
         if leader.id is not None:
             self.leader = leader.id
         self.epoch = max(self.epoch, leader.epoch)
@@ -94,7 +96,7 @@ class Leading:
 
         If it only reveals a newer epoch, all known controllers are queued again.
         """
-        self._controllers.learn(leader.addresses)
+        self._controllers.add(leader.addresses)
         is_newer_epoch = leader.epoch > self.epoch
         self._drop_address(responder)
         if leader.epoch < self.epoch:

@@ -15,6 +15,7 @@ from ktui.adapters.metadata_log.decoding.records import (
     ControllerUnregistered,
     RegisteredListener,
 )
+from ktui.aliases import method_aliases
 
 PROTOCOLS: Final = ("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL")
 """The security protocols, indexed by their `SecurityProtocol` code in kafka-clients."""
@@ -24,6 +25,7 @@ MemberChange = (
 )
 
 
+@method_aliases(take="apply", told="list_brokers", up="unfenced_ids")
 @dataclass(slots=True)
 class Members:
     """The registered brokers and controllers.
@@ -38,7 +40,7 @@ class Members:
     _fenced_at: dict[int, float | None] = field(default_factory=dict)
     """The time at which each fenced broker was fenced. Registering again does not reset it."""
 
-    def take(self, change: MemberChange, at: float | None) -> bool:
+    def apply(self, change: MemberChange, at: float | None) -> bool:
         """Apply a registration or state change made at time `at` (None if unknown). Return whether the brokers
         changed.
         """
@@ -64,11 +66,11 @@ class Members:
                 return False
         return True
 
-    def up(self) -> frozenset[int]:
+    def unfenced_ids(self) -> frozenset[int]:
         """Return the IDs of the brokers that are registered and not fenced."""
         return frozenset(broker.id for broker in self.brokers.values() if not broker.is_fenced)
 
-    def told(self) -> list[Broker]:
+    def list_brokers(self) -> list[Broker]:
         """Return the registered brokers in the cluster model's form, sorted by ID."""
         return [self._to_broker(self.brokers[broker]) for broker in sorted(self.brokers)]
 

@@ -22,6 +22,7 @@ from ktui.adapters.metadata_log.leading import Leading
 from ktui.adapters.metadata_log.state import ClusterState
 from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.polling.poller import PollState
+from ktui.aliases import method_aliases
 
 log = logging.getLogger(__name__)
 
@@ -42,6 +43,7 @@ class _UnreadableLogError(NotSupported):
     """Raised when undecodable records may have made the topics or brokers wrong."""
 
 
+@method_aliases(look_at="set_visible_topics", tell_all="report_all")
 class MetadataLogSource:
     """A source that follows the KRaft metadata log until it is cancelled.
 
@@ -79,14 +81,14 @@ class MetadataLogSource:
                 await self._sleep(self._backoff_s * random.uniform(0.8, 1.2))
                 self._backoff_s = min(self._backoff_s * 2, self._max_backoff_s())
 
-    def look_at(self, topics: Collection[str]) -> None:
+    def set_visible_topics(self, topics: Collection[str]) -> None:
         """Do nothing, because the log reports changes to all topics immediately."""
 
     def refresh(self) -> None:
         """Retry immediately if the source is backing off."""
         self._wakeup.set()
 
-    def tell_all(self) -> None:
+    def report_all(self) -> None:
         """Reload the log at the next opportunity, and report the complete state again."""
         self._must_report_all = True
 
@@ -100,7 +102,7 @@ class MetadataLogSource:
             raise NotSupported(IN_ZOOKEEPER)
         if self._must_report_all:
             self._must_report_all = False
-            self._follower.forget()
+            self._follower.reset()
         if self._follower.must_load:
             await self._follower.load(self._emit)
             asyncio.get_running_loop().call_later(FREEZE_S, keep_what_is_loaded)
@@ -137,7 +139,7 @@ class MetadataLogSource:
             self._sink([SourceState(self._stamp(), WHAT, WHERE, None)])
         if not self._poll_state.log.is_live:
             self._sink([TopicsReplaced(self._stamp(), (), is_complete=True)])
-            self._poll_state.log.put(LogState.LIVE)
+            self._poll_state.log.set_state(LogState.LIVE)
 
     def _handle_failure(self, error: AdapterError) -> None:
         """Log a failure, and fall back to polling if it persists or the controllers belong to another cluster."""
@@ -156,7 +158,7 @@ class MetadataLogSource:
             self._fault = reason
             message = f"{reason}; polling the brokers instead"
             self._sink([SourceState(self._stamp(), WHAT, WHERE, message, blocks=True)])
-        self._poll_state.log.put(LogState.STALE)
+        self._poll_state.log.set_state(LogState.STALE)
 
     def _max_backoff_s(self) -> float:
         """Return the backoff limit, which stays short while waiting for a new leader before falling back."""

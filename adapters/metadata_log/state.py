@@ -42,6 +42,7 @@ from ktui.adapters.metadata_log.decoding.records import (
 from ktui.adapters.metadata_log.journal import ConfigResource, Journal
 from ktui.adapters.metadata_log.members import Members
 from ktui.adapters.metadata_log.topics_image import TopicsImage
+from ktui.aliases import method_aliases
 
 _MIGRATING: Final = (1, 2)
 _ESSENTIAL_TYPES: Final = frozenset(
@@ -54,6 +55,7 @@ _ESSENTIAL_TYPES: Final = frozenset(
 """The record types without which the topics or brokers would be wrong."""
 
 
+@method_aliases(put="apply")
 class ClusterState:
     """The topics, nodes, configs, ACLs and features that result from applying metadata records one by one."""
 
@@ -79,7 +81,7 @@ class ClusterState:
         """Return whether the cluster is migrating from ZooKeeper or runs in KRaft mode."""
         return Mode.MIGRATING if self.migration_state in _MIGRATING else Mode.KRAFT
 
-    def put(self, change: MetadataChange, epoch: int, at: float | None) -> None:
+    def apply(self, change: MetadataChange, epoch: int, at: float | None) -> None:
         """Apply a decoded record that was written in leader epoch `epoch` at time `at`."""
         match change:
             case PartitionRun():
@@ -95,9 +97,9 @@ class ClusterState:
             case TopicRemoved():
                 self._remove_topic(change.id)
             case BrokerRegistered() | BrokerUnregistered() | BrokerStateChanged():
-                self.journal.has_new_brokers |= self.members.take(change, at)
+                self.journal.has_new_brokers |= self.members.apply(change, at)
             case ControllerRegistered() | ControllerUnregistered():
-                self.members.take(change, at)
+                self.members.apply(change, at)
                 self.journal.has_new_leader |= self.leader is not None and change.id == self.leader[0]
             case ConfigSet():
                 self._apply_config(change)
@@ -134,7 +136,7 @@ class ClusterState:
         if not values:
             del self.configs[resource]
         self.journal.configs.setdefault(resource, {})[change.name] = change.value
-        self.journal.has_new_defaults |= self.settings.take(change)
+        self.journal.has_new_defaults |= self.settings.apply(change)
 
     def _apply_feature(self, change: FeatureSet) -> None:
         """Set a feature level, or remove the feature at level 0, and record the change in the journal."""
@@ -164,6 +166,7 @@ class ClusterState:
             self.is_exact = False
 
 
+@method_aliases(of="resolve", of_all="resolve_all", take="apply")
 @dataclass(slots=True)
 class SettingsChain:
     """A resolver of effective topic settings: topic overrides, then cluster-wide defaults, then static broker
@@ -180,7 +183,7 @@ class SettingsChain:
     _cluster_settings: TopicSettings | None = None
     _shared: dict[TopicSettings, TopicSettings] = field(default_factory=dict)
 
-    def take(self, change: ConfigSet) -> bool:
+    def apply(self, change: ConfigSet) -> bool:
         """Store a topic or cluster-wide config change, and return whether it affects every topic."""
         if change.resource_type == "topic" and change.name in TOPIC_NAMES:
             values = self._topics.setdefault(change.resource_name, {})
@@ -203,7 +206,7 @@ class SettingsChain:
         self.defaults, self._cluster_settings = defaults, None
         return has_changed
 
-    def of(self, topic: str) -> TopicSettings:
+    def resolve(self, topic: str) -> TopicSettings:
         """Return a topic's effective settings."""
         cluster_settings = self._cluster_settings
         if cluster_settings is None:
@@ -214,9 +217,9 @@ class SettingsChain:
         settings = topic_settings(overrides, cluster_settings)
         return self._shared.setdefault(settings, settings)
 
-    def of_all(self, topics: Iterable[str]) -> dict[str, TopicSettings]:
+    def resolve_all(self, topics: Iterable[str]) -> dict[str, TopicSettings]:
         """Return the effective settings of these topics, by name."""
-        return {name: self.of(name) for name in topics}
+        return {name: self.resolve(name) for name in topics}
 
 
 def _set_or_delete(values: dict[str, str], name: str, value: str | None) -> None:

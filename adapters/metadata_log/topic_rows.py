@@ -8,10 +8,12 @@ from typing import Final
 from ktui.adapters.cluster.partitions import NOT_LOADED, Column, column, count
 from ktui.adapters.cluster.replica_sets import EMPTY, NOT_TOLD
 from ktui.adapters.metadata_log.decoding.records import PartitionChanged, PartitionSet
+from ktui.aliases import method_aliases
 
 _UNKNOWN: Final = (NOT_LOADED, NOT_LOADED, EMPTY, EMPTY, NOT_TOLD, -1)
 
 
+@method_aliases(joined="build")
 class GrowingTable:
     """A mutable copy of a topic's columnar partition table, to which partitions can be added."""
 
@@ -80,7 +82,7 @@ class GrowingTable:
         self._put_row(index, row)
         return True
 
-    def joined(self) -> bytes:
+    def build(self) -> bytes:
         """Return the packed table, with missing partition indexes marked as not loaded."""
         if not self._added:
             return self._table if self._values is None else self._values.tobytes()

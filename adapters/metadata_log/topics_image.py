@@ -166,7 +166,7 @@ class TopicsImage:
         The changed rows are None unless only leaders and ISRs changed.
         """
         for topic, rows in self._builders.items():
-            yield topic, rows.joined(), None
+            yield topic, rows.build(), None
         for topic, step in self._bulk_updates.items():
             yield topic, step.table, step.rows
 
@@ -174,7 +174,7 @@ class TopicsImage:
         """Return a topic's partition table, including the current batch's changes."""
         rows = self._builders.get(topic)
         return (
-            rows.joined() if rows is not None else (self._bulk_updates.get(topic) or self.by_id[topic]).table
+            rows.build() if rows is not None else (self._bulk_updates.get(topic) or self.by_id[topic]).table
         )
 
     def _store_bulk_updates(self, updates: dict[bytes, Stepped]) -> None:

@@ -71,7 +71,7 @@ class Exporter:
         while True:
             if groups.view.by_name is not names:
                 names = groups.view.by_name
-                groups.look_at(Wanted(has_list=True, groups=frozenset(names)))
+                groups.set_interest(Wanted(has_list=True, groups=frozenset(names)))
             groups.pace = max(1.0, _count_group_partitions(groups.view) / GROUP_PARTITIONS_PER_S / GROUPS_S)
             await asyncio.sleep(_CHECK_INTERVAL_S)
 

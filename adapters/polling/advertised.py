@@ -45,7 +45,7 @@ class AdvertisedPoller(Poller):
     def period_s(self) -> float:
         return PROBE_PERIOD_S if self._has_probed else PERIOD_S
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Probe the advertised addresses if only the bootstrap connection works. Raises AdapterError if all fail."""
         await self.state.is_oriented.wait()
         # A probe connects to every broker, so give distant ones the time to finish TLS and SASL first.
@@ -67,7 +67,7 @@ class AdvertisedPoller(Poller):
             if self._needs_probe() and not are_foreign:
                 raise AdapterError(self._unreachable_message(brokers, group.exceptions[0])) from None
         else:
-            if self.state.troubled(self.what):
+            if self.state.fault_locations(self.what):
                 self._versions.hurry()
 
     def _needs_probe(self) -> bool:

@@ -68,10 +68,10 @@ class BrokersPoller(Poller):
         is_foreign = isinstance(error, WrongCluster)
         blocks = is_foreign or isinstance(error, ConnectFailed | NoResponseError)
         where = FOREIGN if is_foreign else self.where
-        self.state.failed(self.what, where, str(error), blocks=blocks)
-        self.state.forget(self.what, (where,))
+        self.state.set_fault(self.what, where, str(error), blocks=blocks)
+        self.state.clear_faults_except(self.what, (where,))
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Fetch and report the broker list, then probe the fenced brokers and those that may be dead."""
         try:
             response = await self._describe_cluster()
@@ -82,7 +82,7 @@ class BrokersPoller(Poller):
         self._check_cluster_id(response.cluster_id)
         self.state.cluster_id = response.cluster_id
         self.last_error = None
-        self.state.forget(self.what, ())
+        self.state.clear_faults_except(self.what, ())
         self.state.pool.learn({broker.id: Address(broker.host, broker.port) for broker in response.brokers})
         self._report_brokers(response)
         fenced = [broker.id for broker in response.brokers if broker.is_fenced]
@@ -180,7 +180,7 @@ class BrokersPoller(Poller):
         before, self.state.brokers = self.state.brokers, brokers
         self.state.orient()
         stamp = self.state.stamp()
-        self.state.tell(
+        self.state.emit(
             ClusterIdentified(stamp, response.cluster_id, None),
             BrokersChanged(stamp, list(brokers.values()), is_whole=response.tells_fenced),
         )

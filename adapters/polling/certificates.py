@@ -20,7 +20,7 @@ class CertificatesPoller(Poller):
     def period_s(self) -> float:
         return PERIOD_S if self.state.is_oriented.is_set() else SEARCH_PERIOD_S
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Reload a renewed client certificate, and update the warnings for certificates that expire soon."""
         now = time.time()
         pools = (self.state.pool, self.state.controllers)
@@ -36,11 +36,11 @@ class CertificatesPoller(Poller):
             location: validity for location, validity in certificates.items() if validity.is_nearly_over(now)
         }
         for location, validity in expiring.items():
-            self.state.failed(
+            self.state.set_fault(
                 self.what,
                 location,
-                validity.sentence(now),
+                validity.describe(now),
                 until=validity.ends,
                 is_urgent=validity.is_almost_over(now),
             )
-        self.state.forget(self.what, expiring)
+        self.state.clear_faults_except(self.what, expiring)

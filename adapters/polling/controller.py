@@ -101,10 +101,10 @@ class ControllerPoller(Poller):
         is_searching = self.state.mode is Mode.KRAFT and self._preferred_node is None
         return SEARCH_PERIOD_S if is_searching else PERIOD_S
 
-    async def keep_asking(self) -> None:
+    async def run(self) -> None:
         """Poll until cancelled, then cancel the pending requests."""
         try:
-            await super().keep_asking()
+            await super().run()
         finally:
             self._cancel_pending()
 
@@ -112,7 +112,7 @@ class ControllerPoller(Poller):
         """Discard the cached response, so that the next one is reported even if it is unchanged."""
         self._last_metadata = None
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Query and report the active controller in the way that suits the cluster's mode."""
         await self.state.is_oriented.wait()
         if self.state.mode is Mode.UNKNOWN:
@@ -127,10 +127,10 @@ class ControllerPoller(Poller):
         """Read the controller ID from a Metadata response, and report it if the response changed."""
         raw = await fetch_metadata(self.state.any_broker(), [])
         if raw == self._last_metadata:
-            self.state.tell()
+            self.state.emit()
             return
         self._last_metadata = raw
-        controller_id = (await in_steps(MetadataDecoder().named(raw))).header.controller_id
+        controller_id = (await in_steps(MetadataDecoder().decode_named(raw))).header.controller_id
         self.state.controller_id = controller_id
         self.state.is_controller_told.set()
         stamp = self.state.stamp()
@@ -157,10 +157,10 @@ class ControllerPoller(Poller):
             if found not in (None, expected):
                 message = f"this controller belongs to cluster {found}, not {expected}; check --bootstrap-controller"
                 self.foreign[address] = message
-                self.state.failed("controllers", str(address), message)
+                self.state.set_fault("controllers", str(address), message)
             elif found == expected and address in self.foreign:
                 del self.foreign[address]
-                self.state.works("controllers", str(address))
+                self.state.clear_fault("controllers", str(address))
             self._check_at[address] = now + RECHECK_PERIOD_S if address in self.foreign else inf
 
     async def _fetch_cluster_id(self, address: Address) -> str | None:
@@ -276,12 +276,12 @@ class ControllerPoller(Poller):
         try:
             response = await describe_quorum(link)
         except ClusterMismatch as mismatch:
-            self.state.failed(_ADDRESS_FAULT, str(address), mismatch.reason)
+            self.state.set_fault(_ADDRESS_FAULT, str(address), mismatch.reason)
             raise
         except AdapterError:
-            self.state.works(_ADDRESS_FAULT, str(address))
+            self.state.clear_fault(_ADDRESS_FAULT, str(address))
             raise
-        self.state.works(_ADDRESS_FAULT, str(address))
+        self.state.clear_fault(_ADDRESS_FAULT, str(address))
         return response
 
     def _apply_response(self, response: QuorumResponse, node: ControllerNode) -> None:
@@ -307,7 +307,9 @@ class ControllerPoller(Poller):
         self._prefer_direct(response)
         leader = response.quorum.leader_id
         endpoint = self._endpoints.get(leader)
-        self.state.forget(_ADDRESS_FAULT, [str(endpoint)])  # only the leader's address is tried again
+        self.state.clear_faults_except(
+            _ADDRESS_FAULT, [str(endpoint)]
+        )  # only the leader's address is tried again
         controller = Controller(
             leader, response.quorum.leader_epoch, "quorum", str(endpoint) if endpoint else None
         )
@@ -355,7 +357,7 @@ class ControllerPoller(Poller):
 
     def _emit_from_broker(self, *events: ClusterEvent) -> None:
         """Emit events from a broker's response, which marks the cluster state as fresh, and set `is_decided`."""
-        self.state.tell(*events)
+        self.state.emit(*events)
         self.is_decided.set()
 
     def _emit_without_refresh(self, *events: ClusterEvent) -> None:

@@ -35,7 +35,7 @@ class DefaultsPoller(Poller):
     def period_s(self) -> float:
         return PERIOD_S if self._is_settled else SEARCH_PERIOD_S
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Fetch and store the defaults from the first broker that responds. Raises AdapterError if none does."""
         await self.state.is_oriented.wait()
         error: AdapterError = NoResponseError("no broker is up")

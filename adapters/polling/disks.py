@@ -25,7 +25,7 @@ class DisksPoller(Poller):
     def period_s(self) -> float:
         return PERIOD_S
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Describe the log directories of all brokers that are up."""
         await self.state.is_oriented.wait()
         await asyncio.gather(*map(self._poll_broker, self.state.up))
@@ -37,4 +37,4 @@ class DisksPoller(Poller):
             response = await describe_log_dirs(link, {})
         except AdapterError:
             return
-        self.state.tell(LogDirsObserved(self.state.stamp(), broker, response.directories, {}))
+        self.state.emit(LogDirsObserved(self.state.stamp(), broker, response.directories, {}))

@@ -89,7 +89,7 @@ class EachControllerPoller(Poller):
             elif voter.caught_up_age_s is not None:
                 self._heard_at[voter.id] = now - voter.caught_up_age_s
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Wait until the quorum is unhealthy, then query all controllers and report the results if they changed."""
         await self._is_needed.wait()
         if not self.is_troubled:

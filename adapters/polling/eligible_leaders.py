@@ -47,7 +47,7 @@ class EligibleLeadersPoller(Poller):
     def period_s(self) -> float:
         return PERIOD_S
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Describe the affected topics that are due, and report their leader candidates if they changed."""
         if self.state.mode is Mode.ZOOKEEPER:
             return

@@ -20,6 +20,7 @@ from ktui.adapters.client.requests.metadata.missing import MissingNames, missing
 from ktui.adapters.cluster.model import HIDDEN, NONE_TOLD
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupported
 from ktui.adapters.polling.poller import QUICK_S, PollState
+from ktui.aliases import method_aliases
 
 LOOK_S: Final = 10.0
 SMALL_BYTES: Final = 100_000
@@ -63,6 +64,7 @@ def hidden_count(hidden: int, *, is_any: bool) -> str:
     return f"{_NEEDS_DESCRIBE} for {more}"
 
 
+@method_aliases(look="check", look_again="recheck", sort_out="classify")
 class HiddenTopics:
     """A tracker of the topics that the principal may not describe. It reports their number as a fault."""
 
@@ -79,11 +81,11 @@ class HiddenTopics:
         self._failures: dict[int, AdapterError] = {}
         """The error of each broker that did not list its replicas in the current count."""
 
-    async def sort_out(self, names: Collection[str]) -> MissingNames:
+    async def classify(self, names: Collection[str]) -> MissingNames:
         """Request topics by name to learn which are deleted and which are hidden. Raises AdapterError."""
         return await sort_missing(lambda: self._state.any_broker(Lane.READ), names)
 
-    async def look(self, told: Collection[str], answer_bytes: int) -> None:
+    async def check(self, told: Collection[str], answer_bytes: int) -> None:
         """Count and report the topics that are on disk but not in Metadata, unless they were counted recently.
 
         `told` has the names of the visible topics, and `answer_bytes` is the size of the Metadata response.
@@ -132,17 +134,17 @@ class HiddenTopics:
             None,
         )
 
-    async def look_again(self, told: Collection[str], answer_bytes: int) -> None:
+    async def recheck(self, told: Collection[str], answer_bytes: int) -> None:
         """Repeat an earlier count now, because the log directories may have been described or denied since."""
         if self._had_visible is not None:
             self._checked_at = -inf
-            await self.look(told, answer_bytes)
+            await self.check(told, answer_bytes)
 
     async def _update_names(self, visible: Collection[str], *, may_query: bool) -> None:
         """Update `names` with the topics that are on disk and confirmed to be hidden."""
         unlisted = await unlisted_names(await self._names_on_disk(may_query=may_query), visible)
         self.names &= unlisted
-        self.names.update((await self.sort_out(unlisted - self.names)).hidden)
+        self.names.update((await self.classify(unlisted - self.names)).hidden)
 
     async def _cache_disk_listings(self) -> None:
         """Fetch and cache the topic names on disk for the brokers that have none cached. Raises AuthorizationError."""
@@ -186,14 +188,14 @@ class HiddenTopics:
         A count of None is unknown, either for the reason `gap` or for lack of a permission.
         """
         fault, other_fault = (HIDDEN, NONE_TOLD) if has_visible else (NONE_TOLD, HIDDEN)
-        self._state.works(*other_fault)
+        self._state.clear_fault(*other_fault)
         if hidden:
-            self._state.failed(*fault, hidden_count(hidden, is_any=has_visible))
+            self._state.set_fault(*fault, hidden_count(hidden, is_any=has_visible))
         elif gap is not None:
-            self._state.failed(*fault, gap)
+            self._state.set_fault(*fault, gap)
         elif hidden is None:
-            self._state.failed(
+            self._state.set_fault(
                 *fault, _CANNOT_CHECK if has_visible else f"{_NEEDS_DESCRIBE}, if the cluster has any topics"
             )
         else:
-            self._state.works(*fault)
+            self._state.clear_fault(*fault)

@@ -38,7 +38,7 @@ class InternalTopicsPoller(Poller):
     def period_s(self) -> float:
         return PERIOD_S
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Check the internal topics, unless checks run only on demand."""
         if not self.is_on_demand:
             await self.check()
@@ -66,12 +66,12 @@ class InternalTopicsPoller(Poller):
             reasons = {}
         self._due_at = monotonic() + (RECHECK_FAULT_S if reasons else RECHECK_S)
         for topic, reason in reasons.items():
-            self.state.failed(INTERNAL_TOPIC, topic, reason)
-        self.state.forget(INTERNAL_TOPIC, reasons)
+            self.state.set_fault(INTERNAL_TOPIC, topic, reason)
+        self.state.clear_faults_except(INTERNAL_TOPIC, reasons)
 
     async def _fetch_reasons(self, missing: list[str], count: int) -> dict[str, str]:
         """Return why each missing internal topic cannot be created with `count` brokers, by topic name."""
-        silent = self.state.troubled(VERSIONS)
+        silent = self.state.fault_locations(VERSIONS)
         broker = min(
             self.state.nearest_first(self.state.up), key=lambda broker_id: f"broker {broker_id}" in silent
         )

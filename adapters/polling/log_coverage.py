@@ -8,6 +8,7 @@ from enum import StrEnum
 from typing import Final
 
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS
+from ktui.aliases import method_aliases
 
 HEAD_START_S: Final = 1.0
 """The time allowed for finding a controller before brokers are polled for everything."""
@@ -26,6 +27,7 @@ class LogState(StrEnum):
     """Access was denied or no controller responds. A fault gives the reason."""
 
 
+@method_aliases(put="set_state")
 class LogStanding:
     """The state of the metadata log, which its follower writes and the pollers read, both on the feed's event loop."""
 
@@ -41,7 +43,7 @@ class LogStanding:
         """Return whether following the metadata log is enabled."""
         return self.state is not LogState.OFF
 
-    def put(self, state: LogState) -> None:
+    def set_state(self, state: LogState) -> None:
         """Set the state, and call `on_change` if it changed."""
         if state is not self.state:
             self.state = state

@@ -31,11 +31,11 @@ class MismatchPoller(Poller):
     def period_s(self) -> float:
         return RECHECK_PERIOD_S if self._has_mismatches else PERIOD_S
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Recheck the mismatched addresses and update the faults. The first poll verifies all bootstrap addresses."""
         started = time.monotonic()
         await self.state.is_oriented.wait()
-        pool, reported = self.state.pool, self.state.troubled(self.what)
+        pool, reported = self.state.pool, self.state.fault_locations(self.what)
         due = [address for address in pool.mismatches(self.state.up) if str(address) in reported]
         await asyncio.gather(*(pool.recheck(address, timeout_s=QUICK_S) for address in due))
         if not self.first_round.is_set():
@@ -49,6 +49,6 @@ class MismatchPoller(Poller):
         """Update the faults with the mismatches that any connection has found so far."""
         mismatches = self.state.pool.mismatches(self.state.up)
         self._has_mismatches = bool(mismatches)
-        self.state.forget(self.what, [str(address) for address in mismatches])
+        self.state.clear_faults_except(self.what, [str(address) for address in mismatches])
         for address, mismatch in mismatches.items():
-            self.state.failed(self.what, str(address), mismatch.reason)
+            self.state.set_fault(self.what, str(address), mismatch.reason)

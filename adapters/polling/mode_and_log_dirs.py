@@ -21,6 +21,7 @@ from ktui.adapters.cluster.model import REASSIGNMENTS, VERSIONS, ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConnectFailed, NoResponseError
 from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
 from ktui.adapters.polling.releases import metadata_version_text, release_of
+from ktui.aliases import method_aliases
 
 MOVING_PERIOD_S: Final = 5.0
 KIND_PERIOD_S: Final = 30.0
@@ -63,7 +64,7 @@ class MovesPoller(Poller):
         if self.state.log.is_live:
             self.state.is_moving = bool(self._snapshot().topics.health.moving)
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Fetch and report the partitions that are being reassigned."""
         try:
             moving = await list_reassignments(await self._link_to_controller())
@@ -72,7 +73,7 @@ class MovesPoller(Poller):
             raise
         partitions = {topic: tuple(sorted(by_index)) for topic, by_index in moving.items()}
         self.state.is_moving = bool(partitions)
-        self.state.tell(MovingChanged(self.state.stamp(), partitions))
+        self.state.emit(MovingChanged(self.state.stamp(), partitions))
 
     async def _link_to_controller(self) -> Link:
         """Return a link on which the controller can be queried. Raises NoResponseError if there is no controller.
@@ -89,6 +90,7 @@ class MovesPoller(Poller):
         return self.state.pool.link(self.state.controller_id, Lane.FORWARD, timeout_s=QUICK_S)
 
 
+@method_aliases(ask_each="poll_due_brokers", ask_one="poll_broker", whole_period_s="full_period_s")
 class EachBrokerPoller(Poller):
     """A base class for pollers that query every broker that is up, and retry unresponsive brokers sooner."""
 
@@ -100,26 +102,26 @@ class EachBrokerPoller(Poller):
         self._is_hurried = False
 
     @abstractmethod
-    def whole_period_s(self) -> float:
+    def full_period_s(self) -> float:
         """Return the interval in seconds between polls of all brokers."""
 
     @abstractmethod
-    async def ask_one(self, broker: int) -> None:
+    async def poll_broker(self, broker: int) -> None:
         """Poll one broker. An AdapterError becomes a fault of that broker."""
 
     def period_s(self) -> float:
         """Return the polling interval, which is shorter while some broker is unresponsive."""
-        return min(self._retry_interval_s, self.whole_period_s()) if self._silent else self.whole_period_s()
+        return min(self._retry_interval_s, self.full_period_s()) if self._silent else self.full_period_s()
 
     def hurry(self) -> None:
         """Poll all brokers again now."""
         self._is_hurried = True
         super().hurry()
 
-    async def ask_each(self) -> None:
+    async def poll_due_brokers(self) -> None:
         """Poll all brokers that are up, or only the unresponsive ones if a full poll is not due yet."""
         up, now = self.state.up, monotonic()
-        is_full_poll = now - self._all_polled_at >= self.whole_period_s() * self.state.pace
+        is_full_poll = now - self._all_polled_at >= self.full_period_s() * self.state.pace
         due = (
             up
             if is_full_poll or self._is_hurried or not self._silent
@@ -131,14 +133,14 @@ class EachBrokerPoller(Poller):
         await asyncio.gather(*(self._poll_and_record(broker, semaphore) for broker in due))
         self._silent.intersection_update(up)
         self._retry_interval_s = 2 * self._retry_interval_s if self._silent == before else SILENT_AGAIN_S
-        self.state.forget(self.what, [f"broker {broker}" for broker in up])
+        self.state.clear_faults_except(self.what, [f"broker {broker}" for broker in up])
 
     async def _poll_and_record(self, broker: int, semaphore: asyncio.Semaphore) -> None:
         """Poll one broker under the concurrency limit, and update its fault and whether it is unresponsive."""
         location = f"broker {broker}"
         async with semaphore:
             try:
-                await self.ask_one(broker)
+                await self.poll_broker(broker)
             except AdapterError as error:
                 update = (
                     self._silent.add
@@ -146,12 +148,13 @@ class EachBrokerPoller(Poller):
                     else self._silent.discard
                 )
                 update(broker)
-                self.state.failed(self.what, location, str(error))
+                self.state.set_fault(self.what, location, str(error))
             else:
                 self._silent.discard(broker)
-                self.state.works(self.what, location)
+                self.state.clear_fault(self.what, location)
 
 
+@method_aliases(refusing="find_refusing_brokers")
 class ModePoller(EachBrokerPoller):
     """A poller that infers the cluster's mode (KRaft or ZooKeeper) and each broker's release from ApiVersions."""
 
@@ -166,18 +169,18 @@ class ModePoller(EachBrokerPoller):
         self._modes: dict[int, Mode] = {}
         self._refusing: set[int] = set()
 
-    def whole_period_s(self) -> float:
+    def full_period_s(self) -> float:
         """Return the interval between polls of all brokers, which is short while the mode is unknown."""
         return SEARCH_PERIOD_S if self.state.mode is Mode.UNKNOWN else KIND_PERIOD_S
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Fetch the API versions of the brokers that are due, and report the cluster's mode and their releases."""
         if self.state.mode is Mode.UNKNOWN:
             self._report_mode(await api_versions(self.state.any_broker()), None)
             await self.state.is_oriented.wait()
         brokers = self.state.up
         self._modes = {broker: mode for broker, mode in self._modes.items() if broker in brokers}
-        await self.ask_each()
+        await self.poll_due_brokers()
         self._on_releases(self._releases.values())
         # This includes brokers that did not respond, so it does not count as hearing from the cluster.
         if self._releases:
@@ -186,10 +189,10 @@ class ModePoller(EachBrokerPoller):
     @property
     def reaches_any(self) -> bool:
         """Return whether some broker responded at its advertised address when it was last queried."""
-        failed = set(self.state.troubled(self.what))
+        failed = set(self.state.fault_locations(self.what))
         return any(broker in self._modes and f"broker {broker}" not in failed for broker in self.state.up)
 
-    async def refusing(self) -> frozenset[int]:
+    async def find_refusing_brokers(self) -> frozenset[int]:
         """Return the brokers that are listed as up but refuse connections, provided that some broker responds.
 
         The cluster itself notices their absence only later.
@@ -216,7 +219,7 @@ class ModePoller(EachBrokerPoller):
         self._refusing.discard(broker)
         return versions
 
-    async def ask_one(self, broker: int) -> None:
+    async def poll_broker(self, broker: int) -> None:
         """Fetch a broker's API versions, record its release and report the cluster's mode."""
         late_timer = asyncio.get_running_loop().call_later(LATE_S, self._report_late_broker, broker)
         try:
@@ -231,7 +234,7 @@ class ModePoller(EachBrokerPoller):
     def _report_late_broker(self, broker: int) -> None:
         """Report a fault for a broker that has never responded, so that it does not look healthy until its timeout."""
         if broker not in self._modes:
-            self.state.failed(self.what, f"broker {broker}", "no response yet")
+            self.state.set_fault(self.what, f"broker {broker}", "no response yet")
 
     def _report_mode(self, versions: ApiVersions, broker: int | None) -> None:
         """Update and report the cluster's mode and metadata version from one broker's API versions."""
@@ -246,7 +249,7 @@ class ModePoller(EachBrokerPoller):
         self.state.metadata_version = text or self.state.metadata_version
         self.state.is_kind_told = True
         self.state.orient()
-        self.state.tell(ClusterIdentified(self.state.stamp(), None, mode, text))
+        self.state.emit(ClusterIdentified(self.state.stamp(), None, mode, text))
 
 
 class LogDirsPoller(EachBrokerPoller):
@@ -260,19 +263,19 @@ class LogDirsPoller(EachBrokerPoller):
         self._bytes: dict[int, int] = {}
         """The size of each broker's last response."""
 
-    def whole_period_s(self) -> float:
+    def full_period_s(self) -> float:
         """Return the interval between polls of all brokers, which grows with the size of their responses."""
         budget_s = sum(self._bytes.values()) / LOG_DIRS_BYTES_PER_S
         return min(max(LOG_DIRS_PERIOD_S, budget_s), LOG_DIRS_LATEST_S)
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Describe the log directories of the brokers that are due."""
         await self.state.is_oriented.wait()
         brokers = self.state.up
         self._bytes = {broker: self._bytes.get(broker, 0) for broker in brokers}
-        await self.ask_each()
+        await self.poll_due_brokers()
 
-    async def ask_one(self, broker: int) -> None:
+    async def poll_broker(self, broker: int) -> None:
         """Describe one broker's log directories, and report them with the replica sizes."""
         try:
             with timed() as timing:
@@ -285,7 +288,7 @@ class LogDirsPoller(EachBrokerPoller):
         self.state.may_see_disks = True
         self._bytes[broker] = response.answer_bytes
         self.state.on_disk[broker] = response.replica_bytes.keys()
-        self.state.tell(
+        self.state.emit(
             LogDirsObserved(self.state.stamp(), broker, response.directories, response.replica_bytes)
         )
         if self._on_sizes is not None:

@@ -22,6 +22,7 @@ from ktui.adapters.cluster.model import Broker, BrokerState, Mode
 from ktui.adapters.cluster.source import Sink
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.polling.log_coverage import LogStanding
+from ktui.aliases import method_aliases
 
 log = logging.getLogger(__name__)
 
@@ -38,6 +39,13 @@ SAVED_S: Final = 5.0
 """The number of seconds of unspent traffic budget that can accumulate."""
 
 
+@method_aliases(
+    failed="set_fault",
+    forget="clear_faults_except",
+    tell="emit",
+    troubled="fault_locations",
+    works="clear_fault",
+)
 @dataclass(slots=True)
 class PollState:
     """The state that the pollers of one source share: connections, facts learned so far and the event sink."""
@@ -120,7 +128,7 @@ class PollState:
         """Return an event stamp with the current time and polling as the source."""
         return Stamp(SourceName.POLL, time.time())
 
-    def tell(self, *events: ClusterEvent) -> None:
+    def emit(self, *events: ClusterEvent) -> None:
         """Record that a response has just arrived, and send its events to the sink."""
         self.heard_at = time.monotonic()
         self.sink(events)
@@ -130,12 +138,12 @@ class PollState:
         """Return the IDs of the brokers that are up."""
         return [broker.id for broker in self.brokers.values() if broker.state is BrokerState.UP]
 
-    def works(self, what: str, where: str) -> None:
+    def clear_fault(self, what: str, where: str) -> None:
         """Clear the fault about `what` at the location `where`, if there is one."""
         if self._open_faults.pop((what, where), None) is not None:
             self.sink([SourceState(self.stamp(), what, where, None)])
 
-    def failed(
+    def set_fault(
         self,
         what: str,
         where: str,
@@ -150,15 +158,15 @@ class PollState:
             self._open_faults[what, where] = reason, is_urgent
             self.sink([SourceState(self.stamp(), what, where, reason, blocks, until, is_urgent)])
 
-    def troubled(self, what: str) -> list[str]:
+    def fault_locations(self, what: str) -> list[str]:
         """Return the locations that have a fault about `what`."""
         return [where for fault_name, where in self._open_faults if fault_name == what]
 
-    def forget(self, what: str, wheres: Collection[str]) -> None:
+    def clear_faults_except(self, what: str, wheres: Collection[str]) -> None:
         """Clear all faults about `what`, except those at the locations `wheres`."""
         for fault_name, where in list(self._open_faults):
             if fault_name == what and where not in wheres:
-                self.works(what, where)
+                self.clear_fault(what, where)
 
     def any_broker(self, lane: Lane = Lane.READ, *, timeout_s: float = QUICK_S) -> Link:
         """Return a link to any responsive broker. Until the first response, at least the user's timeout applies."""
@@ -168,6 +176,7 @@ class PollState:
         )
 
 
+@method_aliases(ask="poll", keep_asking="run")
 class Poller(ABC):
     """The base class for a periodic request whose failures are reported as faults."""
 
@@ -187,7 +196,7 @@ class Poller(ABC):
         """Return the seconds from the start of one poll to the start of the next."""
 
     @abstractmethod
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Poll once. An AdapterError becomes a fault."""
 
     @property
@@ -197,7 +206,7 @@ class Poller(ABC):
 
     def on_covered(self) -> None:
         """Clear this poller's faults. This runs instead of a poll while a better source provides the data."""
-        self.state.forget(self.what, ())
+        self.state.clear_faults_except(self.what, ())
         if self.state.log.is_live:
             self.first_round.set()
 
@@ -207,9 +216,9 @@ class Poller(ABC):
 
     def on_failure(self, error: AdapterError) -> None:
         """Report a failed poll as a fault."""
-        self.state.failed(self.what, self.where, str(error))
+        self.state.set_fault(self.what, self.where, str(error))
 
-    async def keep_asking(self) -> None:
+    async def run(self) -> None:
         """Poll repeatedly until cancelled. The first poll that gets no response is retried at once, on another node."""
         has_failed = False
         while True:
@@ -220,7 +229,7 @@ class Poller(ABC):
                 await self._sleep_unless_hurried(self.period_s())
                 continue
             try:
-                await self.ask()
+                await self.poll()
             except AdapterError as error:
                 if isinstance(error, NoResponseError) and not has_failed:
                     has_failed = True
@@ -228,7 +237,7 @@ class Poller(ABC):
                 self.on_failure(error)
             else:
                 has_failed = False
-                self.state.works(self.what, self.where)
+                self.state.clear_fault(self.what, self.where)
             self.first_round.set()
             if not self.is_vital:
                 await asyncio.sleep(self.state.must_wait_s())

@@ -25,6 +25,7 @@ from ktui.adapters.cluster.min_isr import any_strict
 from ktui.adapters.cluster.model import MIN_ISR, NOT_REPORTED, Mode
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError, RequestWithheld
 from ktui.adapters.polling.poller import Poller, PollState
+from ktui.aliases import method_aliases
 
 PERIOD_S: Final = 1.0
 AGAIN_S: Final = 600.0
@@ -44,6 +45,7 @@ ANSWER_S: Final = 10.0
 _NOT_REPORTED: Final = RequestError(0, "NOT_REPORTED", NOT_REPORTED)
 
 
+@method_aliases(ask_all="refresh_all", has_more_to_ask="has_unrequested_topics")
 class SettingsPoller(Poller):
     """A poller that fetches topic configs from a queue, starting with visible topics and those with a short ISR."""
 
@@ -86,7 +88,7 @@ class SettingsPoller(Poller):
         return len(self._due)
 
     @property
-    def has_more_to_ask(self) -> bool:
+    def has_unrequested_topics(self) -> bool:
         """Return whether the poller is active and has due topics that no pending request covers."""
         return len(self._due) > len(self._in_flight) and not (self.has_failed or self.is_covered)
 
@@ -134,13 +136,13 @@ class SettingsPoller(Poller):
             self.all_asked.clear()
             self.hurry()
 
-    def ask_all(self) -> None:
+    def refresh_all(self) -> None:
         """Queue all known topics and trigger an immediate poll."""
         self._due.update(self._known)
         self._all_refreshed_at = time.monotonic()
         self.hurry()
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Fetch the configs of the topics that are due, and set `all_asked` if none remain."""
         self.has_failed = False
         self._enqueue_stale()
@@ -211,7 +213,7 @@ class SettingsPoller(Poller):
                 self._refused[name] = errors[name]
         if current := {name: value for name, value in settings.items() if name in requested}:
             self._refused |= {name: _NOT_REPORTED for name, value in current.items() if value.min_isr is None}
-            self.state.tell(SettingsChanged(self.state.stamp(), current))
+            self.state.emit(SettingsChanged(self.state.stamp(), current))
 
     def _link(self, lane: Lane) -> Link:
         """Return a link to any broker on the given lane."""
@@ -228,7 +230,7 @@ class SettingsPoller(Poller):
         self._unknown_to_broker.clear()
         now = time.monotonic()
         if now - self._all_refreshed_at > AGAIN_S:
-            self.ask_all()
+            self.refresh_all()
         if now - self._priority_refreshed_at > SOON_AGAIN_S:
             self._priority_refreshed_at = now
             self._due.update(dict.fromkeys(name for name in self._priority_topics() if name in self._known))
@@ -251,8 +253,8 @@ class SettingsPoller(Poller):
     def _report_topic_errors(self) -> None:
         """Set or clear the fault for topics whose configs could not be read."""
         if not self._refused:
-            self.state.works(self.what, "topics")
+            self.state.clear_fault(self.what, "topics")
             return
         denied = [error for error in self._refused.values() if isinstance(error, AuthorizationError)]
         reason = str(next(iter(denied or self._refused.values())))
-        self.state.failed(self.what, "topics", f"{len(self._refused)} or more topics: {reason}")
+        self.state.set_fault(self.what, "topics", f"{len(self._refused)} or more topics: {reason}")

@@ -58,7 +58,7 @@ class ThrottlesPoller(Poller):
     def period_s(self) -> float:
         return min(self._retry_interval_s, PERIOD_S) if self._silent else PERIOD_S
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Check every broker for a leftover replication throttle, and update the faults."""
         await self.state.is_oriented.wait()
         await asyncio.gather(*(poller.first_round.wait() for poller in self._prerequisites))
@@ -80,8 +80,8 @@ class ThrottlesPoller(Poller):
             f"broker {broker}" for broker, keys in keys_by_broker.items() if in_use.intersection(keys or ())
         ]
         for location in leftover:
-            self.state.failed(THROTTLE, location, LEFT)
-        self.state.forget(THROTTLE, [*leftover, *self._silent])
+            self.state.set_fault(THROTTLE, location, LEFT)
+        self.state.clear_faults_except(THROTTLE, [*leftover, *self._silent])
 
     async def _fetch_throttled_replica_keys(self, broker: int) -> frozenset[str] | None:
         """Return the `*.throttled.replicas` config names for which a broker has a rate, or None if it does not

@@ -111,9 +111,9 @@ class TopicsPoller(Poller):
     def on_covered(self) -> None:
         """Clear all topic faults, because the metadata log provides the topics."""
         super().on_covered()
-        self.state.works(*NONE_TOLD)
-        self.state.works(*HIDDEN)
-        self.state.works(SOME, self.where)
+        self.state.clear_fault(*NONE_TOLD)
+        self.state.clear_fault(*HIDDEN)
+        self.state.clear_fault(SOME, self.where)
 
     def forget(self) -> None:
         """Discard the cached metadata, so that the next response reports every topic.
@@ -131,7 +131,7 @@ class TopicsPoller(Poller):
         if time.monotonic() - self._requested_at >= min_interval_s:
             super().hurry()
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Fetch the metadata of all topics, report the changes and count the hidden topics."""
         self._requested_at = time.monotonic()
         raw = await self._fetch_all()
@@ -139,7 +139,7 @@ class TopicsPoller(Poller):
         if self.is_covered:
             return
         self.bytes, decoder = len(raw.data), self.decoder
-        metadata = await in_steps(decoder.whole(raw, self._on_part))
+        metadata = await in_steps(decoder.decode_all(raw, self._on_part))
         if decoder is not self.decoder:
             return
         missing = await self._classify_missing(metadata)
@@ -154,7 +154,7 @@ class TopicsPoller(Poller):
             await asyncio.sleep(0)
             if decoder is not self.decoder:
                 return
-        self.state.tell(
+        self.state.emit(
             TopicsReplaced(
                 self.state.stamp(), metadata.changed, removed, is_complete=True,
                 by_rights=(*missing.hidden, *seen_again),
@@ -162,7 +162,7 @@ class TopicsPoller(Poller):
         )  # fmt: skip
         self.hidden.names.update(missing.hidden)
         self._report_topic_errors(metadata.topic_errors)
-        await self.hidden.look(self._ids.keys(), self.bytes)
+        await self.hidden.check(self._ids.keys(), self.bytes)
 
     async def _classify_missing(self, metadata: WholeMetadata) -> MissingNames:
         """Return which topics missing from the response are deleted and which are hidden.
@@ -174,7 +174,7 @@ class TopicsPoller(Poller):
         if not self._missing:
             return MissingNames()
         try:
-            missing = await self.hidden.sort_out(self._missing)
+            missing = await self.hidden.classify(self._missing)
         except NotSupported:  # Before Kafka 0.11, a request by name may create the topic.
             missing = MissingNames(list(self._missing))
         except AdapterError:
@@ -227,9 +227,9 @@ class TopicsPoller(Poller):
         if persistent:
             name, code = next(iter(persistent.items()))
             more = f" and {len(persistent) - 1} more" if len(persistent) > 1 else ""
-            self.state.failed(SOME, self.where, f"{name}{more}: {sentence_of(code)}")
+            self.state.set_fault(SOME, self.where, f"{name}{more}: {sentence_of(code)}")
         else:
-            self.state.works(SOME, self.where)
+            self.state.clear_fault(SOME, self.where)
 
 
 def _names_among(names: set[str], states: Iterable[TopicState]) -> set[str]:
@@ -286,22 +286,22 @@ class VisibleTopicsPoller(Poller):
     def period_s(self) -> float:
         return PERIOD_S
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Fetch the metadata of the visible topics, and report it if it changed."""
         names = sorted(self.state.watched)[:VISIBLE_MOST]
-        self._all_topics.decoder.doubt(self._corrected.difference(names))
+        self._all_topics.decoder.invalidate(self._corrected.difference(names))
         self._corrected.intersection_update(names)
         if not names or not self._all_topics.is_paced or not self._all_topics.first_round.is_set():
             return
         raw = await fetch_metadata(self.state.any_broker(Lane.READ), names)
         current = (names, topics_part(raw), self._all_topics.news)
         if current == self._last_poll:
-            self.state.tell()
+            self.state.emit()
             return
-        metadata = await in_steps(self._decoder.named(raw))
+        metadata = await in_steps(self._decoder.decode_named(raw))
         if self.is_covered:
             return
         self._last_poll = current
         self._corrected.update(names)
         gone = [name for name, code in metadata.topic_errors.items() if code == ABSENT]
-        self.state.tell(TopicsReplaced(self.state.stamp(), metadata.topics, gone))
+        self.state.emit(TopicsReplaced(self.state.stamp(), metadata.topics, gone))

@@ -9,6 +9,7 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.problems.model import Kind, Problem, Severity
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _SEVERITY_RANK: Final = {severity: rank for rank, severity in enumerate(Severity)}
@@ -19,6 +20,7 @@ NEWEST: Final = "the newest changes"
 """The `not_known` entry that is added while an internal error prevents checking for problems."""
 
 
+@method_aliases(is_well="is_healthy", wrong="counted_problems")
 class ProblemsView:
     """All current problems, worst first, each followed by the problems that it explains. Compared by identity."""
 
@@ -28,7 +30,7 @@ class ProblemsView:
         """The parts of the cluster that could not be checked, about which the list says nothing."""
 
     @cached_property
-    def wrong(self) -> tuple[Problem, ...]:
+    def counted_problems(self) -> tuple[Problem, ...]:
         """Return the problems that count: those that are not notes, snoozed or explained by another problem."""
         return tuple(problem for problem in self.problems if problem.counts)
 
@@ -39,17 +41,17 @@ class ProblemsView:
     @property
     def worst(self) -> Problem | None:
         """Return the most severe problem that counts, or None if there is none."""
-        return next(iter(self.wrong), None)
+        return next(iter(self.counted_problems), None)
 
     @property
-    def is_well(self) -> bool:
+    def is_healthy(self) -> bool:
         """Return whether no problem counts and everything could be checked."""
-        return not self.wrong and not self.not_known
+        return not self.counted_problems and not self.not_known
 
     @property
     def has_red(self) -> bool:
         """Return whether any problem that counts is critical."""
-        return any(problem.severity is Severity.RED for problem in self.wrong)
+        return any(problem.severity is Severity.RED for problem in self.counted_problems)
 
     @cached_property
     def by_key(self) -> Mapping[str, Problem]:
@@ -66,7 +68,7 @@ class ProblemsView:
 
     def of(self, *kinds: Kind) -> list[Problem]:
         """Return the problems of these kinds, including explained ones but not notes or snoozed problems."""
-        return [problem for problem in self.problems if problem.kind in kinds and problem.colours]
+        return [problem for problem in self.problems if problem.kind in kinds and problem.affects_health]
 
 
 NOT_LOOKED: Final = ProblemsView(not_known=("everything",))

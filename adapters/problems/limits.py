@@ -7,12 +7,14 @@ from fnmatch import fnmatchcase
 from typing import Final
 
 from ktui.adapters.problems.model import Kind, Problem
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 LATE: Final = frozenset({Kind.GROUP_STUCK, Kind.GROUP_BEHIND, Kind.OPEN_TRANSACTION})
 """The problem kinds to which a group's lag allowance applies. Lost records are always reported at once."""
 
 
+@method_aliases(chooses_among="ignores_selectively", left="filter_problems")
 @frozen
 class OwnLimits:
     """The user's lag allowances for groups and ignored problems, as patterns with `*` and `?`.
@@ -25,7 +27,7 @@ class OwnLimits:
     ignore: tuple[str, ...] = ()
     """The patterns for the problem keys or kinds to ignore."""
 
-    def left(self, found: Iterable[Problem], now: float) -> list[Problem]:
+    def filter_problems(self, found: Iterable[Problem], now: float) -> list[Problem]:
         """Return the problems that are neither ignored nor within their group's lag allowance."""
         return [
             problem
@@ -41,7 +43,7 @@ class OwnLimits:
         """Return whether an ignore pattern matches this problem key."""
         return any(fnmatchcase(key, pattern) for pattern in self.ignore)
 
-    def chooses_among(self, *kinds: Kind) -> bool:
+    def ignores_selectively(self, *kinds: Kind) -> bool:
         """Return whether only some problems of these kinds are ignored.
 
         If so, each problem must be checked before it is counted in a combined row.

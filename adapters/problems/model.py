@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import field
 from enum import StrEnum
 
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 
@@ -156,6 +157,7 @@ class Act(StrEnum):
     """Add brokers, or lower the replication factor of the internal topic."""
 
 
+@method_aliases(colours="affects_health")
 @frozen
 class Problem:
     """One detected problem, with its subject, severity and impact. The same object is reused until it changes."""
@@ -190,10 +192,10 @@ class Problem:
     @property
     def counts(self) -> bool:
         """Return whether the problem is counted: it is not a note, not snoozed and not explained by another problem."""
-        return self.explained_by is None and self.colours
+        return self.explained_by is None and self.affects_health
 
     @property
-    def colours(self) -> bool:
+    def affects_health(self) -> bool:
         """Return whether the problem marks its subject as unhealthy, even if another problem explains it."""
         return self.severity is not Severity.NOTE and not self.is_put_off
 

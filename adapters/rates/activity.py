@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
+from ktui.aliases import method_aliases
+
 STEADY: Final = 5
 """The number of samples with traffic after which a topic counts as steadily active."""
 STILL: Final = 3
@@ -29,6 +31,7 @@ class ActivityChange(NamedTuple):
     """The topic's message rate before the change."""
 
 
+@method_aliases(patience="stop_threshold")
 class Activity:
     """The recent traffic pattern of one topic, used to decide when it has started or stopped."""
 
@@ -50,11 +53,12 @@ class Activity:
         """The second most recent rate. The most recent rate may reflect only half a second of traffic."""
 
     @property
-    def patience(self) -> int:
+    def stop_threshold(self) -> int:
         """Return the number of samples without traffic after which the topic counts as stopped."""
         return STILL + round(PATIENCE * (self.interval - 1.0))
 
 
+@method_aliases(note="add_sample")
 class ActivityChanges:
     """A tracker of the topics that most recently started or stopped, with at most one change per topic."""
 
@@ -62,7 +66,7 @@ class ActivityChanges:
         self._began: dict[str, ActivityChange] = {}
         self._stopped: dict[str, ActivityChange] = {}
 
-    def note(self, name: str, activity: Activity, number: float, at: float, clock: float) -> None:
+    def add_sample(self, name: str, activity: Activity, number: float, at: float, clock: float) -> None:
         """Update a topic's activity with a sample, and record a start or stop if one is detected.
 
         `number` is the displayed rate after the sample. Zero means that no records arrived since the previous
@@ -73,7 +77,7 @@ class ActivityChanges:
             return
         activity.idle_since = clock if activity.idle_since is None else activity.idle_since
         activity.still += 1
-        if activity.still == activity.patience:
+        if activity.still == activity.stop_threshold:
             if activity.moving >= STEADY:
                 self._began.pop(name, None)
                 before = max(activity.last_number, activity.number_before)
@@ -83,7 +87,7 @@ class ActivityChanges:
     def _record_traffic(self, name: str, activity: Activity, rate: float, at: float, clock: float) -> None:
         """Handle a sample with traffic, and record a start if the topic had been idle long enough."""
         idle_since, activity.idle_since = activity.idle_since, None
-        min_idle_s = max(IDLE_S, activity.patience)
+        min_idle_s = max(IDLE_S, activity.stop_threshold)
         pause = min(activity.still + 1, LONGEST_PAUSE)
         activity.interval += (pause - activity.interval) * NEWEST_PART
         activity.still, activity.moved_at = 0, at

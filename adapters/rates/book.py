@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from ktui.aliases import method_aliases
 
+
+@method_aliases(picture="snapshot")
 class RatesStore:
     """A mapping from topic name to number, with snapshots that are copied only after a change."""
 
@@ -33,7 +36,7 @@ class RatesStore:
         self._is_changed = self._is_changed or value is not None
         return value
 
-    def picture(self) -> Mapping[str, float]:
+    def snapshot(self) -> Mapping[str, float]:
         """Return a copy of all values that is safe to read from any thread."""
         if self._is_changed:
             self._snapshot, self._is_changed = dict(self._values), False

@@ -7,6 +7,7 @@ from dataclasses import field
 from typing import Final
 
 from ktui.adapters.rates.sleep import SleepWatch
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 FRESH_S: Final = 20.0
@@ -40,6 +41,7 @@ class BrokerRates:
     handler_idle: float | None
 
 
+@method_aliases(picture="snapshot", take="update")
 class ExactRates:
     """A tracker that turns successive counter readings into rates for each broker."""
 
@@ -48,12 +50,12 @@ class ExactRates:
         self._rates: dict[int, BrokerRates] = {}
         self._sleep = SleepWatch()
 
-    def take(self, broker: int, counters: Counters, clock: float) -> None:
+    def update(self, broker: int, counters: Counters, clock: float) -> None:
         """Update a broker's rates from a new reading of its counters.
 
         A counter that decreased was reset by a broker restart, so its rate is unknown.
         """
-        if self._sleep.is_over():
+        if self._sleep.has_slept():
             self._before.clear()
         before = self._before.get(broker)
         self._before[broker] = (clock, counters)
@@ -72,7 +74,7 @@ class ExactRates:
             _handler_idle_ratio(previous, counters, seconds),
         )
 
-    def picture(self, clock: float) -> Mapping[int, BrokerRates]:
+    def snapshot(self, clock: float) -> Mapping[int, BrokerRates]:
         """Return the rates that are recent enough to use, by broker ID."""
         return {broker: rates for broker, rates in self._rates.items() if clock - rates.clock <= FRESH_S}
 

@@ -12,6 +12,7 @@ from collections.abc import Generator, Sequence
 from math import nan
 from typing import Final, NamedTuple
 
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 AT_ONCE: Final = 2_000
@@ -66,6 +67,7 @@ TIERS: Final = (Tier(1.0, 300), Tier(10.0, 360), Tier(300.0, 288))
 """The default resolutions, which cover five minutes, an hour and a day."""
 
 
+@method_aliases(changes="drain_changes", of="from_frames", picture="snapshot")
 class Frames:
     """A history of frames at several resolutions.
 
@@ -79,7 +81,7 @@ class Frames:
         self._journal: list[Filled | Wiped] | None = None
 
     @classmethod
-    def of(cls, kept: Sequence[Sequence[Frame]], tiers: Sequence[Tier] = TIERS) -> Frames:
+    def from_frames(cls, kept: Sequence[Sequence[Frame]], tiers: Sequence[Tier] = TIERS) -> Frames:
         """Create a history that continues from existing frames, given as one sequence per tier."""
         frames = cls(tiers)
         frames._frames = tuple(map(deque, kept))
@@ -88,7 +90,7 @@ class Frames:
             frames._bucket_ends[number] = last[0].clock + tier.step_s if last else 0.0
         return frames
 
-    def changes(self) -> list[Filled | Wiped]:
+    def drain_changes(self) -> list[Filled | Wiped]:
         """Return the edits made to earlier frames since the previous call. The first call starts the journal."""
         changes, self._journal = self._journal or [], []
         return changes
@@ -145,7 +147,7 @@ class Frames:
                 if slot < len(frame.values):
                     frame.values[slot] = nan
 
-    def picture(self) -> tuple[tuple[Frame, ...], ...]:
+    def snapshot(self) -> tuple[tuple[Frame, ...], ...]:
         """Return the frames of each tier, oldest first."""
         return tuple(tuple(frames) for frames in self._frames)
 

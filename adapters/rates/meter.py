@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections import deque
 from typing import Final, NamedTuple
 
+from ktui.aliases import method_aliases
+
 WINDOW_S: Final = 5.0
 
 
@@ -16,13 +18,14 @@ class OwnTraffic(NamedTuple):
     """The bytes sent and received per second."""
 
 
+@method_aliases(take="update")
 class Meter:
     """A meter that turns cumulative request and byte counters into rates over a sliding window."""
 
     def __init__(self) -> None:
         self._readings: deque[tuple[float, int, int]] = deque()
 
-    def take(self, requests: int, bytes_: int, clock: float) -> OwnTraffic | None:
+    def update(self, requests: int, bytes_: int, clock: float) -> OwnTraffic | None:
         """Add a reading of the counters and return the current rates, or None for the first reading."""
         self._readings.append((clock, requests, bytes_))
         while len(self._readings) > 2 and self._readings[1][0] <= clock - WINDOW_S:

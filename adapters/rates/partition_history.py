@@ -10,6 +10,7 @@ from typing import Final
 
 from ktui.adapters.rates.frames import Frame
 from ktui.adapters.rates.track import Track
+from ktui.aliases import method_aliases
 
 MOST_PARTITIONS: Final = 5_000
 MOMENTS: Final = 300
@@ -17,6 +18,7 @@ ARRAY_BYTES: Final = 80
 """The memory overhead of an array, excluding its values."""
 
 
+@method_aliases(keep="select_topics", picture="snapshot")
 class PartitionHistory:
     """The per-partition rate history of selected topics.
 
@@ -29,7 +31,7 @@ class PartitionHistory:
         self.left_out = 0
         """The number of pinned partitions that exceed the limit."""
 
-    def keep(self, pinned: Sequence[tuple[str, int]], seen: Sequence[tuple[str, int]] = ()) -> None:
+    def select_topics(self, pinned: Sequence[tuple[str, int]], seen: Sequence[tuple[str, int]] = ()) -> None:
         """Set the topics that have a history, and discard the history of all others.
 
         `pinned` and `seen` (visible) are (topic, partition count) pairs, most important first.
@@ -57,7 +59,7 @@ class PartitionHistory:
             if frames:
                 frames.append(Frame(at, clock, frames[-1].values))
 
-    def picture(self) -> Mapping[str, tuple[Frame, ...]]:
+    def snapshot(self) -> Mapping[str, tuple[Frame, ...]]:
         """Return the frames of each topic, oldest first."""
         return {name: tuple(frames) for name, frames in self._frames.items()}
 

@@ -15,6 +15,7 @@ from typing import Final
 from ktui.adapters.rates.book import RatesStore
 from ktui.adapters.rates.frames import Steps
 from ktui.adapters.rates.track import Track
+from ktui.aliases import method_aliases
 
 SAMPLES: Final = 5
 SUSPICIOUS: Final = 0.5
@@ -25,6 +26,7 @@ _LogPosition = tuple[int, float]
 """A partition's size in bytes and its end offset."""
 
 
+@method_aliases(picture="snapshot")
 class RecordSizes:
     """An estimator of the mean record size of each topic, in bytes."""
 
@@ -38,9 +40,9 @@ class RecordSizes:
         """Return a topic's mean record size in bytes, or None if it is not known yet."""
         return self._means.get(topic)
 
-    def picture(self) -> Mapping[str, float]:
+    def snapshot(self) -> Mapping[str, float]:
         """Return the mean record sizes of all topics, safe to read from another thread."""
-        return self._means.picture()
+        return self._means.snapshot()
 
     def observe(
         self, broker: int, sizes: Mapping[str, Mapping[int, int]], at: float, tracks: Iterable[Track]

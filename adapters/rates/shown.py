@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from ktui.aliases import method_aliases
+
 WINDOW_S: Final = 5.0
 STEP: Final = 0.5
 """The fraction of the mean by which a sample must differ to restart the mean."""
@@ -12,6 +14,7 @@ LEAST_RECORDS: Final = 2.0
 _SLACK_S: Final = 0.5
 
 
+@method_aliases(forget="reset")
 class Shown:
     """A five-second moving average of a rate that restarts when a sample differs from it by more than half."""
 
@@ -41,7 +44,7 @@ class Shown:
         self.value = total / self._seconds
         return self.value
 
-    def forget(self) -> None:
+    def reset(self) -> None:
         """Discard all samples, so that the value is unknown."""
         self._samples.clear()
         self._seconds = 0.0

@@ -5,17 +5,20 @@ from __future__ import annotations
 import time
 from typing import Final
 
+from ktui.aliases import method_aliases
+
 NOTICED_S: Final = 3.0
 """The drift between the wall and monotonic clocks that indicates sleep. Time servers make smaller corrections."""
 
 
+@method_aliases(is_over="has_slept")
 class SleepWatch:
     """A detector of system sleep that compares the wall clock with the monotonic clock."""
 
     def __init__(self) -> None:
         self._offset_s = self._clock_offset()
 
-    def is_over(self) -> bool:
+    def has_slept(self) -> bool:
         """Return whether the machine slept, or its clock was changed, since the previous call."""
         before, self._offset_s = self._offset_s, self._clock_offset()
         return abs(self._offset_s - before) > NOTICED_S

@@ -8,11 +8,13 @@ from math import nan
 from typing import Final, Generic, NamedTuple, TypeVar
 
 from ktui.adapters.rates.frames import TIERS, Frame, Frames, Steps, Tier
+from ktui.aliases import method_aliases
 
 K = TypeVar("K")
 NO_VALUE: Final = nan
 
 
+@method_aliases(number="current_rate")
 class RatesSnapshot(NamedTuple, Generic[K]):
     """A snapshot of keyed rate series for other threads: the slots, the frames and the displayed rates.
 
@@ -23,13 +25,14 @@ class RatesSnapshot(NamedTuple, Generic[K]):
     tiers: tuple[tuple[Frame, ...], ...]
     shown: array[float]
 
-    def number(self, key: K) -> float | None:
+    def current_rate(self, key: K) -> float | None:
         """Return the smoothed rate that is displayed for a key, or None if it is unknown."""
         slot = self.slots.get(key)
         value = self.shown[slot] if slot is not None and slot < len(self.shown) else NO_VALUE
         return value if value == value else None
 
 
+@method_aliases(picture="snapshot", rest="set_default")
 class SlotFrames(Generic[K]):
     """A set of rate series with a shared frame history, in which keys can be added and removed."""
 
@@ -86,7 +89,7 @@ class SlotFrames(Generic[K]):
         self._current[slot] = value
         self._shown[slot] = NO_VALUE if shown is None else shown
 
-    def rest(self, key: K, value: float) -> None:
+    def set_default(self, key: K, value: float) -> None:
         """Set the rate that a key has from now on in frames for which it receives no sample."""
         slot = self._slots.get(key)
         if slot is not None:
@@ -101,8 +104,8 @@ class SlotFrames(Generic[K]):
         """Append the current frame to the history, yielding to the event loop."""
         yield from self.frames.push(Frame(at, clock, self._current[:]), limits)
 
-    def picture(self) -> RatesSnapshot[K]:
+    def snapshot(self) -> RatesSnapshot[K]:
         """Return a snapshot of all series for other threads."""
         if not self._is_published:
             self._published_slots, self._is_published = dict(self._slots), True
-        return RatesSnapshot(self._published_slots, self.frames.picture(), self._shown[:])
+        return RatesSnapshot(self._published_slots, self.frames.snapshot(), self._shown[:])

@@ -19,6 +19,7 @@ from ktui.adapters.rates.slots import NO_VALUE, SlotFrames
 from ktui.adapters.rates.totals import SHOWN_MISSES, TickSums, Totals
 from ktui.adapters.rates.track import Track
 from ktui.adapters.rates.view import RatesView
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 MEMORY_BYTES: Final = 32_000_000
@@ -50,6 +51,16 @@ class Tick:
     """
 
 
+@method_aliases(
+    doubt="mark_unknown",
+    finish="record_tick",
+    rest="mark_idle",
+    shortened="truncation_reason",
+    spread="backfill",
+    trust="confirm_idle",
+    view="snapshot",
+    wake="mark_active",
+)
 class RateStore:
     """The store of all rates of a cluster. One thread writes to it, and any thread may read its snapshots."""
 
@@ -69,7 +80,7 @@ class RateStore:
         self._limits = limits_for(self._tiers, 1, memory_bytes)
         self._revision = 0
 
-    def finish(self, tick: Tick, tracks: Mapping[str, Track]) -> Steps:
+    def record_tick(self, tick: Tick, tracks: Mapping[str, Track]) -> Steps:
         """Record a tick's samples for topics, partitions, brokers and the cluster, yielding to the event loop."""
         self.topics.begin()
         sums = TickSums(self.sizes)
@@ -81,7 +92,7 @@ class RateStore:
             sums.add(track, since, is_fresh=sampled_at > since)
             if number % AT_ONCE == 0:
                 yield
-        self.totals.take(sums, tick.brokers, tick.seconds)
+        self.totals.update(sums, tick.brokers, tick.seconds)
         self.partitions.put(tracks, tick.at, tick.clock, tick.began)
         available_bytes = self._memory_bytes - self.partitions.bytes - self.totals.slots.frames.bytes
         self._limits = limits_for(self._tiers, len(self.topics), available_bytes)
@@ -123,7 +134,7 @@ class RateStore:
         seconds = tick.clock - before if before is not None else tick.seconds
         smoothed = track.shown.add(rate, seconds)
         track.missed, track.has_value, track.covers_from = 0, True, tick.clock
-        self._changes.note(name, track.activity, smoothed if rate else 0.0, tick.at, tick.clock)
+        self._changes.add_sample(name, track.activity, smoothed if rate else 0.0, tick.at, tick.clock)
         if name not in self.topics:
             if not rate:
                 self._quiet.put(name, tick.clock - seconds)
@@ -145,7 +156,7 @@ class RateStore:
         track.missed += 1
         track.activity.idle_since = None
         if track.missed >= SHOWN_MISSES or not track.has_value:
-            track.shown.forget()
+            track.shown.reset()
             self._quiet.drop(track.name)
         self._write_rate(track, NO_VALUE)
 
@@ -154,42 +165,42 @@ class RateStore:
         if track.name in self.topics:
             self.topics.put(track.name, rate, track.shown.value)
 
-    def spread(self, track: Track, after: float, at: float, clock: float) -> None:
+    def backfill(self, track: Track, after: float, at: float, clock: float) -> None:
         """Backfill the mean rate of a rarely sampled topic over the whole time since its previous sample, `after`."""
         rate = track.rate()
         if not rate > 0:
             return
         idle_since = self._quiet.get(track.name)
         track.activity.idle_since = after if idle_since is None and track.name in self.topics else idle_since
-        self._changes.note(track.name, track.activity, rate, at, clock)
+        self._changes.add_sample(track.name, track.activity, rate, at, clock)
         self._start_series(track.name, after)
         self.topics.fill(track.name, after, clock, rate)
         track.has_value, track.covers_from = True, clock
 
-    def rest(self, track: Track) -> None:
+    def mark_idle(self, track: Track) -> None:
         """Mark a topic as idle, and therefore no longer sampled every tick."""
         self._quiet.drop(track.name)
         is_known = track.has_value and not track.missed
         if track.name in self.topics:
-            self.topics.rest(track.name, 0.0 if is_known else NO_VALUE)
+            self.topics.set_default(track.name, 0.0 if is_known else NO_VALUE)
         elif is_known and track.covers_from is not None:
             self._quiet.put(track.name, track.covers_from)
 
-    def wake(self, name: str) -> None:
+    def mark_active(self, name: str) -> None:
         """Mark a topic as sampled every tick, so that a missing sample is a gap instead of zero."""
-        self.topics.rest(name, NO_VALUE)
+        self.topics.set_default(name, NO_VALUE)
 
-    def doubt(self, names: Iterable[str]) -> None:
+    def mark_unknown(self, names: Iterable[str]) -> None:
         """Mark the rates of idle topics as unknown, because they could not be checked."""
         for name in names:
             self._quiet.drop(name)
-            self.topics.rest(name, NO_VALUE)
+            self.topics.set_default(name, NO_VALUE)
 
-    def trust(self, names: Iterable[str], since: float) -> None:
+    def confirm_idle(self, names: Iterable[str], since: float) -> None:
         """Record that these topics have had no traffic since the monotonic time `since`."""
         for name in names:
             if name in self.topics:
-                self.topics.rest(name, 0.0)
+                self.topics.set_default(name, 0.0)
             else:
                 self._quiet.put(name, since)
 
@@ -203,10 +214,10 @@ class RateStore:
 
     def names(self) -> set[str]:
         """Return the names of all topics that have a series or are known to be idle."""
-        return {*self.topics.keys, *self._quiet.picture()}
+        return {*self.topics.keys, *self._quiet.snapshot()}
 
     @property
-    def shortened(self) -> str | None:
+    def truncation_reason(self) -> str | None:
         """Return a message explaining that the history was shortened to fit in memory, or None if it was not."""
         if all(limit >= tier.count for limit, tier in zip(self._limits, self._tiers, strict=True)):
             return None
@@ -217,7 +228,9 @@ class RateStore:
         limit_mb = self._memory_bytes // 1_000_000
         return f"The history of {len(self.topics)} active topics exceeds {limit_mb} MB and is limited to {retained}"
 
-    def view(self, at: float, clock: float, *, own: OwnTraffic | None, active_period_s: float) -> RatesView:
+    def snapshot(
+        self, at: float, clock: float, *, own: OwnTraffic | None, active_period_s: float
+    ) -> RatesView:
         """Return a new snapshot of all rates that is safe to read from any thread."""
         self._revision += 1
         return RatesView(
@@ -226,15 +239,15 @@ class RateStore:
             clock=clock,
             own=own,
             active_period_s=active_period_s,
-            shortened=self.shortened,
+            shortened=self.truncation_reason,
             began=self._changes.began(),
             stopped=self._changes.stopped(),
-            topics=self.topics.picture(),
-            totals=self.totals.slots.picture(),
-            partitions=self.partitions.picture(),
-            quiet=self._quiet.picture(),
-            record_sizes=self.sizes.picture(),
+            topics=self.topics.snapshot(),
+            totals=self.totals.slots.snapshot(),
+            partitions=self.partitions.snapshot(),
+            quiet=self._quiet.snapshot(),
+            record_sizes=self.sizes.snapshot(),
             total_record_sizes=self.totals.record_bytes,
-            exact=self.exact.picture(clock),
+            exact=self.exact.snapshot(clock),
             pins_left_out=self.partitions.left_out,
         )

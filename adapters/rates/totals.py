@@ -11,6 +11,7 @@ from ktui.adapters.rates.record_sizes import RecordSizes
 from ktui.adapters.rates.shown import Shown
 from ktui.adapters.rates.slots import SlotFrames
 from ktui.adapters.rates.track import Track
+from ktui.aliases import method_aliases
 
 SHOWN_MISSES: Final = 2
 """The number of consecutive missed samples after which a rate is no longer displayed."""
@@ -97,6 +98,7 @@ class TickSums:
         return sum(sums.bytes for sums in known) / messages if messages else None
 
 
+@method_aliases(take="update")
 class Totals:
     """The rate history of each broker and of the whole cluster."""
 
@@ -106,7 +108,7 @@ class Totals:
         self._shown: dict[int | Whole, Shown] = {}
         self._missed: dict[int | Whole, int] = {}
 
-    def take(self, sums: TickSums, brokers: Mapping[int, bool | None], seconds: float) -> None:
+    def update(self, sums: TickSums, brokers: Mapping[int, bool | None], seconds: float) -> None:
         """Record a tick's totals for each broker and the cluster. `brokers` is as in `Tick.brokers`."""
         for removed in [key for key in self.slots.keys if key is not CLUSTER and key not in brokers]:
             self.slots.release(removed)
@@ -136,5 +138,5 @@ class Totals:
         else:
             self._missed[key] = self._missed.get(key, 0) + 1
             if self._missed[key] >= SHOWN_MISSES:
-                shown.forget()
+                shown.reset()
         self.slots.put(key, rate, shown.value)

@@ -11,6 +11,7 @@ from ktui.adapters.cluster.partitions import Column, column, led_by
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.rates.activity import Activity
 from ktui.adapters.rates.shown import Shown
+from ktui.aliases import method_aliases
 
 UNKNOWN: Final = -1
 NEVER: Final = -inf
@@ -21,6 +22,14 @@ Group = tuple[int, tuple[int, ...]]
 """A leader's broker ID and the indexes of the partitions that it leads."""
 
 
+@method_aliases(
+    confirm="record_unchanged",
+    follow="update_metadata",
+    knows="set_baseline",
+    take="record_offsets",
+    take_epochs="record_epochs",
+    wake="skip_idle_samples",
+)
 class Track:
     """The end offsets and message rates of the partitions of one sampled topic.
 
@@ -73,9 +82,9 @@ class Track:
         """
         self.missed = 0
         """The number of consecutive ticks in which a due sample was missing."""
-        self.follow(topic)
+        self.update_metadata(topic)
 
-    def follow(self, topic: Topic) -> bool:
+    def update_metadata(self, topic: Topic) -> bool:
         """Apply the topic's current metadata, and return whether the offset requests must be rebuilt."""
         if topic.table is self.table and topic.id == self.id:
             return False
@@ -102,7 +111,7 @@ class Track:
             del values[:]
         self.covers_from = None
         self.has_value = False
-        self.shown.forget()
+        self.shown.reset()
 
     def _grow(self, count: int) -> None:
         """Extend the per-partition arrays to `count` partitions with unknown values."""
@@ -122,7 +131,7 @@ class Track:
             self.rates[index] = nan
             self.stamps[index] = NEVER
 
-    def take(self, indexes: Sequence[int], offsets: Sequence[int], at: float) -> None:
+    def record_offsets(self, indexes: Sequence[int], offsets: Sequence[int], at: float) -> None:
         """Record end offsets sampled at time `at`, and compute the partitions' rates.
 
         A decreased offset makes the rate unknown, because the log was truncated or replaced.
@@ -141,14 +150,14 @@ class Track:
             known[index] = offset
             stamps[index] = at
 
-    def confirm(self, indexes: Sequence[int], at: float) -> None:
+    def record_unchanged(self, indexes: Sequence[int], at: float) -> None:
         """Record that the end offsets of these partitions were unchanged at time `at`."""
         for index in indexes:
             if self.stamps[index] != inf:
                 self.rates[index] = 0.0
                 self.stamps[index] = at
 
-    def wake(self, clock: float, samples: int) -> None:
+    def skip_idle_samples(self, clock: float, samples: int) -> None:
         """Account for `samples` ticks up to `clock` in which this tracker was not updated because there was no
         traffic.
         """
@@ -156,7 +165,7 @@ class Track:
             self.covers_from = clock
         self.activity.still += samples
 
-    def take_epochs(self, indexes: Sequence[int], epochs: Sequence[int]) -> None:
+    def record_epochs(self, indexes: Sequence[int], epochs: Sequence[int]) -> None:
         """Record leader epochs. A decreased epoch means that the topic was recreated, and invalidates the offset."""
         for index, epoch in zip(indexes, epochs, strict=True):
             if 0 <= epoch < self._epochs[index]:
@@ -164,7 +173,7 @@ class Track:
             if epoch >= 0:
                 self._epochs[index] = epoch
 
-    def knows(self, index: int, offset: int, at: float) -> None:
+    def set_baseline(self, index: int, offset: int, at: float) -> None:
         """Set an earlier sample of a partition, against which the next sample is measured."""
         self._offsets[index] = offset
         self.stamps[index] = at

@@ -84,9 +84,9 @@ class RatesView:
         if isinstance(key, tuple):
             return self._partition_rate(*key)
         if isinstance(key, str):
-            rate = self.topics.number(key)
+            rate = self.topics.current_rate(key)
             return 0.0 if rate is None and key in self.quiet else rate
-        return self.totals.number(key)
+        return self.totals.current_rate(key)
 
     def spark(self, key: Key, width: int) -> tuple[float | None, ...]:
         """Return the latest `width` rates for a sparkline, oldest first, padded with None on the left."""

@@ -119,7 +119,7 @@ def write_opening(
         "memory": to_plain(replace(memory, events=())),
         "rates": None if rates is EMPTY_VIEW else write_rates(rates, blobs),
         "pulse": to_plain(pulse),
-        "shown": shown.whole(blobs),
+        "shown": shown.encode_full(blobs),
     }
     return join(document, blobs)
 
@@ -134,7 +134,7 @@ def read_opening(at: float, payload: bytes) -> Opening:
         rates = RatesState() if document["rates"] is None else read_rates(document["rates"], blobs)
         pulse = from_plain(document["pulse"], SourceHealth)
         shown = ShownState()
-        shown.take(document.get("shown", {}), blobs)
+        shown.apply_delta(document.get("shown", {}), blobs)
         return Opening(at, str(document["name"]), str(document["program"]), memory, rates, pulse, shown)
     except (TypeError, KeyError, AttributeError) as error:
         raise ProtocolError(f"cannot read the recorded cluster state: {error}") from error

@@ -150,7 +150,7 @@ class MetadataFolder:
                     if batch.base_offset > offset:
                         raise Damaged(0, f"offsets {offset:,} to {batch.base_offset - 1:,} are missing")
                     at, offset = max(at, batch.timestamp_ms / 1000), batch.last_offset + 1
-                    events = image.take(batch, seen_at=at)
+                    events = image.apply_batch(batch, seen_at=at)
                     if events:
                         yield Batch(at, events)
             except Damaged as damage:
@@ -167,7 +167,7 @@ class MetadataFolder:
     def _build_chapter_state(self, image: MetadataImage, start: _StartPoint) -> Opening:
         """Build the initial state for a start point from a metadata image."""
         stamp = Stamp(SourceName.METADATA_LOG, start.at, start.at, start.offset - 1)
-        events = at_once(image.whole(stamp))
+        events = at_once(image.full_state_events(stamp))
         identity = ClusterIdentified(stamp, self._files.cluster_id, None)
         return Opening(
             start.at,
@@ -191,7 +191,7 @@ def _load_checkpoint(image: MetadataImage, checkpoint: Checkpoint) -> None:
     """Load a checkpoint into `image`. Raises `Damaged` if the checkpoint is incomplete."""
     last: LogBatch | None = None
     for last in batches_from(read_file(checkpoint.path), 0):
-        at_once(image.loading(last))
+        at_once(image.load_batch(last))
     if last is None or not last.is_control:
         raise Damaged(0, "the checkpoint is truncated")
 

@@ -33,6 +33,7 @@ from ktui.adapters.recordings.skimming.skimmer import SKIPPED
 from ktui.adapters.recordings.tape import Tape
 from ktui.adapters.timeline.story import TimelineView
 from ktui.adapters.timeline.timeline import Timeline
+from ktui.aliases import method_aliases
 
 WARM_S: Final = 1_800.0
 """The time before its target that a seek also plays, so that the timeline shows recent events."""
@@ -58,6 +59,7 @@ class _ComparableState(NamedTuple):
         return troubles(self.snapshot) | self.wrong
 
 
+@method_aliases(hole_ends_at="gap_ends_at", look_for_problem="find_next_problem", recall="load_history")
 class Player:
     """A cursor over a tape that rebuilds the cluster state at any recorded time. It is not thread-safe."""
 
@@ -81,7 +83,7 @@ class Player:
         self._known_problems: frozenset[str] | None = None
         """The problems that existed when a search for the next problem was interrupted."""
         self.lacks_past = False
-        """Whether the timeline is missing earlier events that `recall` would load."""
+        """Whether the timeline is missing earlier events that `load_history` would load."""
         self.unknown = 0
         """The number of played events whose type this version does not know."""
         self._start_at(tape.begins_at)
@@ -104,7 +106,7 @@ class Player:
         return self._next is None
 
     @property
-    def hole_ends_at(self) -> float | None:
+    def gap_ends_at(self) -> float | None:
         """Return the time at which the recording resumes if playback is at a long gap, or None otherwise."""
         if self._next is None or self._next.at - max(self.at, self._last_at) < HOLE_S:
             return None
@@ -147,7 +149,7 @@ class Player:
         self.at = self.tape.ends_at
         return False
 
-    def look_for_problem(self, most: int = 1_000) -> bool | None:
+    def find_next_problem(self, most: int = 1_000) -> bool | None:
         """Advance to the next time at which a new problem appears, playing at most `most` steps.
 
         Return True if a problem was found, False at the end of the tape, or None if the step limit was reached.
@@ -186,7 +188,7 @@ class Player:
     def seek(self, at: float, *, with_past: bool = True) -> None:
         """Jump forward or back to the time `at`.
 
-        Without `with_past`, the jump is fast, and the earlier timeline events are left for `recall` to load.
+        Without `with_past`, the jump is fast, and the earlier timeline events are left for `load_history` to load.
         """
         at = min(max(at, self.tape.begins_at), self.tape.ends_at)
         target_chapter = self.tape.chapter_at(at)
@@ -208,7 +210,7 @@ class Player:
             self.lacks_past = self.at == chapter_at
         return self.lacks_past
 
-    def recall(self) -> None:
+    def load_history(self) -> None:
         """Load the timeline events from before the current chapter, keeping the playback time."""
         at = self.at
         self._start_at(self.tape.chapter_at(at - WARM_S), self.tape.chapter_at(at))
@@ -242,7 +244,8 @@ class Player:
         """Return the current snapshot and problem keys, for detecting a change."""
         problems = self.shown.problems()
         return _ComparableState(
-            self.snapshot, frozenset(problem.key for problem in (problems.wrong if problems else ()))
+            self.snapshot,
+            frozenset(problem.key for problem in (problems.counted_problems if problems else ())),
         )
 
     def _stop_at_last_step(self) -> None:
@@ -310,7 +313,7 @@ class Player:
         """Apply changes to groups, connectors and problems. A decoding error is saved and reported as lost data."""
         before = self.shown.connectors().connectors
         try:
-            self.shown.take(step.written, step.blobs)
+            self.shown.apply_delta(step.written, step.blobs)
         except ProtocolError as error:
             self._loss_reason = str(error)
         if self.shown.connectors().connectors is not before:
@@ -339,7 +342,9 @@ class Player:
 
     def _load_chapter_state(self, opening: Opening, last_at: float | None) -> None:
         """Replace the replayed state with a chapter's state, and report any gap or lost data before it."""
-        self.reducer = Reducer.recalling(opening.memory, Timeline(clock=lambda: max(self.at, self._last_at)))
+        self.reducer = Reducer.from_checkpoint(
+            opening.memory, Timeline(clock=lambda: max(self.at, self._last_at))
+        )
         self._load_side_state(opening)
         if last_at is None and self._loss_reason is None:
             return

@@ -39,8 +39,8 @@ def read_rates(written: Any, blobs: Sequence[bytes]) -> RatesState:
     """Decode the output of `write_rates`. Raises ProtocolError if it is malformed."""
     try:
         state = RatesState(
-            topics=Moments.of(_decode_history(written["topics"], blobs)),
-            totals=Moments.of(_decode_history(written["totals"], blobs)),
+            topics=Moments.from_snapshot(_decode_history(written["topics"], blobs)),
+            totals=Moments.from_snapshot(_decode_history(written["totals"], blobs)),
             partitions={name: _decode_samples(encoded, blobs) for name, encoded in written["partitions"]},
         )
         _apply_header(state, written)
@@ -273,14 +273,14 @@ def _apply_history_delta(
         are_totals = history is state.totals
         removed = set(encoded["gone"])
         slots = {key: slot for key, slot in history.slots.items() if _encode_key(key) not in removed}
-        history.rename({**slots, **_decode_slots(encoded["slots"], are_totals=are_totals)})
+        history.set_slots({**slots, **_decode_slots(encoded["slots"], are_totals=are_totals)})
     history.correct(Wiped(*note) if len(note) == 1 else Filled(*note) for note in encoded["notes"])
     slots_changed = from_little_endian("i", blobs[encoded["blobs"]])
     values, shown = _read_array(encoded["values"], blobs), _read_array(encoded["shown"], blobs)
     if slots_changed and not 0 <= min(slots_changed) <= max(slots_changed) < encoded["size"]:
         raise ProtocolError("a rate refers to an unknown topic or broker")
     changed = zip(slots_changed, values, shown, strict=True)
-    history.push(state.at, state.clock, encoded["size"], changed, state.room)
+    history.push(state.at, state.clock, encoded["size"], changed, state.history_budget_bytes)
 
 
 def _append_array(values: array[Any], blobs: Blobs) -> int:

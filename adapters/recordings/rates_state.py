@@ -17,10 +17,12 @@ from ktui.adapters.rates.partition_history import MOMENTS
 from ktui.adapters.rates.slots import RatesSnapshot
 from ktui.adapters.rates.store import MEMORY_BYTES
 from ktui.adapters.rates.view import RatesView
+from ktui.aliases import method_aliases
 
 K = TypeVar("K")
 
 
+@method_aliases(of="from_snapshot", picture="snapshot", rename="set_slots")
 @dataclass
 class Moments(Generic[K]):
     """The replayed rate history of a set of topics or brokers, each of which has a slot in the sample arrays."""
@@ -31,12 +33,12 @@ class Moments(Generic[K]):
     shown: array[float] = field(default_factory=lambda: array("f"))
 
     @classmethod
-    def of(cls, picture: RatesSnapshot[K]) -> Moments[K]:
+    def from_snapshot(cls, picture: RatesSnapshot[K]) -> Moments[K]:
         """Create a history that continues from a snapshot and takes ownership of its samples."""
         newest = picture.tiers[0][-1].values[:] if picture.tiers[0] else array("f")
-        return cls(picture.slots, Frames.of(picture.tiers), newest, picture.shown)
+        return cls(picture.slots, Frames.from_frames(picture.tiers), newest, picture.shown)
 
-    def rename(self, slots: Mapping[K, int]) -> None:
+    def set_slots(self, slots: Mapping[K, int]) -> None:
         """Replace the mapping from keys to slots."""
         self.slots = slots
 
@@ -47,7 +49,7 @@ class Moments(Generic[K]):
                 self.frames.fill(*note)
             else:
                 self.frames.wipe(note.slot)
-        newest = self.frames.picture()[0][-1:]
+        newest = self.frames.snapshot()[0][-1:]
         self.now = newest[0].values[:] if newest else array("f")
 
     def push(
@@ -67,11 +69,12 @@ class Moments(Generic[K]):
         for _ in self.frames.push(Frame(at, clock, self.now[:]), limits):
             pass
 
-    def picture(self) -> RatesSnapshot[K]:
+    def snapshot(self) -> RatesSnapshot[K]:
         """Return a snapshot of the history."""
-        return RatesSnapshot(self.slots, self.frames.picture(), self.shown)
+        return RatesSnapshot(self.slots, self.frames.snapshot(), self.shown)
 
 
+@method_aliases(room="history_budget_bytes")
 @dataclass
 class RatesState:
     """The mutable state from which a replay builds its rates snapshots."""
@@ -93,7 +96,7 @@ class RatesState:
     exact: Mapping[int, BrokerRates] = field(default_factory=dict)
 
     @property
-    def room(self) -> int:
+    def history_budget_bytes(self) -> int:
         """Return the memory in bytes that is left for topic histories after the partition histories."""
         partitions = sum(
             len(frames) * len(frames[-1].values) * 4 for frames in self.partitions.values() if frames
@@ -114,6 +117,6 @@ class RatesState:
         self.revision += 1
         return RatesView(
             self.revision, self.at, self.clock, self.own, self.active_period_s, self.shortened,
-            self.began, self.stopped, self.topics.picture(), self.totals.picture(), dict(self.partitions),
+            self.began, self.stopped, self.topics.snapshot(), self.totals.snapshot(), dict(self.partitions),
             self.quiet, self.record_sizes, self.total_record_sizes, self.exact,
         )  # fmt: skip

@@ -19,6 +19,7 @@ from ktui.adapters.recordings.rates_codec import write_moment
 from ktui.adapters.recordings.shown.views import ShownWriter
 from ktui.adapters.recordings.skimming.skimmer import Skimmer
 from ktui.adapters.recordings.writer import Store
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 log = logging.getLogger(__name__)
@@ -64,10 +65,11 @@ class _ForwardClock:
         return self._at
 
 
+@method_aliases(beat="tick")
 class Recorder:
     """A writer that encodes cluster updates as frames and chapters. It is not thread-safe.
 
-    Call `events`, `rates` and `picture` as updates arrive, and `beat` once per second.
+    Call `events`, `rates` and `picture` as updates arrive, and `tick` once per second.
     """
 
     def __init__(
@@ -84,7 +86,7 @@ class Recorder:
         self._clock = _ForwardClock(clock, steady, file.earlier_ends_at or 0.0)
         self._frames = (store.topics.frames, store.totals.slots.frames)
         for frames in self._frames:
-            frames.changes()
+            frames.drain_changes()
         self._pending = StepsWriter()
         self._rates: RatesView = EMPTY_VIEW
         self._shown = ShownWriter()
@@ -111,19 +113,19 @@ class Recorder:
         They get the same timestamp as the events that produced the state.
         """
         at, self._batch_at = self._batch_at or self._clock(), None
-        delta = self._shown.take(picture, [] if self._needs_chapter else self._pending.blobs, at)
+        delta = self._shown.encode_delta(picture, [] if self._needs_chapter else self._pending.blobs, at)
         if delta and not self._needs_chapter:
             self._pending.add_shown(at, delta)
 
     def rates(self, view: RatesView) -> None:
         """Buffer the difference between a new rates snapshot and the previous one."""
-        edits = [frames.changes() for frames in self._frames]
+        edits = [frames.drain_changes() for frames in self._frames]
         if not self._needs_chapter:
             delta = write_moment(view, self._rates, edits[0], edits[1], self._pending.blobs)
             self._pending.add_rates(self._clock(), delta)
         self._rates = view
 
-    def beat(self, pulse: SourceHealth) -> None:
+    def tick(self, pulse: SourceHealth) -> None:
         """Write the buffered steps as a frame, and start a new chapter if one is due.
 
         Call this once per second. Write errors are reported in `progress`. Raises `WrongCluster` if the file is
@@ -159,8 +161,10 @@ class Recorder:
         if not (reducer.snapshot.brokers_loaded or reducer.snapshot.is_loaded):
             return
         self._check_cluster_id(reducer.snapshot.cluster_id)
-        self._dropped += self._file.make_room(now)
-        payload = write_opening(self._name, __version__, reducer.memory(), self._rates, pulse, self._shown)
+        self._dropped += self._file.free_space(now)
+        payload = write_opening(
+            self._name, __version__, reducer.checkpoint(), self._rates, pulse, self._shown
+        )
         self._file.begin_chapter(now, payload, begins_anew=self._begins_anew)
         self._chapter_at, self._chapters = now, self._chapters + 1
         self._needs_chapter = self._begins_anew = False

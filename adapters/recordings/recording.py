@@ -15,10 +15,12 @@ from ktui.adapters.recordings.documents import Broken, CaughtUp, Opening, Step, 
 from ktui.adapters.recordings.frames import FRAME_HEADER_BYTES, FrameKind, frame_header, payload_of
 from ktui.adapters.recordings.index import Chapter, find, map_file
 from ktui.adapters.recordings.skimming.skimmer import Skimmer
+from ktui.aliases import method_aliases
 
 MOST_RAW_BYTES: Final = 1 << 31
 
 
+@method_aliases(going_on="continue_steps", is_cut_short="is_truncated")
 class Recording:
     """A recording file that is open for playback.
 
@@ -67,7 +69,7 @@ class Recording:
         return self.index.ends_at
 
     @property
-    def is_cut_short(self) -> bool:
+    def is_truncated(self) -> bool:
         """Return whether the last frame is incomplete, as happens when the recorder is killed."""
         return self.index.end < self.index.size
 
@@ -91,9 +93,9 @@ class Recording:
 
     def steps(self, chapter_at: float, in_full_at: float = 0.0) -> Iterator[Step]:
         """Yield the state of the chapter at `chapter_at` and all later steps, skimming until `in_full_at`."""
-        yield from self.going_on(chapter_at, in_full_at, needs_opening=True)
+        yield from self.continue_steps(chapter_at, in_full_at, needs_opening=True)
 
-    def going_on(
+    def continue_steps(
         self, chapter_at: float, in_full_at: float, *, needs_opening: bool
     ) -> Generator[Step, None, bool]:
         """Yield steps like `steps`, but omit the initial state unless it is needed.
@@ -148,12 +150,12 @@ class Recording:
                 return True
             try:
                 raw = stream.decompress(payload, MOST_RAW_BYTES)
-                yield from read_steps(raw) if skimmer is None else skimmer.frame(header, raw)
+                yield from read_steps(raw) if skimmer is None else skimmer.skim_frame(header, raw)
             except (ProtocolError, zlib.error) as error:
                 yield self._record_corruption(position, at, str(error))
                 return True
             at, position = header.at, position + FRAME_HEADER_BYTES + header.size
-        yield from () if skimmer is None else skimmer.end()
+        yield from () if skimmer is None else skimmer.flush()
         return False
 
     def _read_chapter_state(self, chapter: Chapter, max_bytes: int) -> Opening:

@@ -19,6 +19,7 @@ from ktui.adapters.live.problems import ProblemWatch
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.playing import Playing
 from ktui.adapters.recordings.shown.in_sight import readers_of
+from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import Cluster
@@ -33,6 +34,7 @@ LATE_S: Final = 0.25
 """The most time that is played per tick. A longer delay means that the machine slept or a step was slow."""
 
 
+@method_aliases(leap="seek_by", play_at="scale_speed", wish="retry_now")
 class ReplayFeed:
     """A console feed that plays a tape on a background thread. The UI thread creates and controls it."""
 
@@ -94,7 +96,7 @@ class ReplayFeed:
     def refresh(self) -> None:
         """Do nothing, because a replay has no cluster to query."""
 
-    def wish(self) -> None:
+    def retry_now(self) -> None:
         """Do nothing, because a replay has no authentication to retry."""
 
     def login_wait_s(self) -> float:
@@ -102,7 +104,7 @@ class ReplayFeed:
         return 0.0
 
     def pace(self, factor: float) -> None:
-        """Do nothing. Use `play_at` to change the playback speed."""
+        """Do nothing. Use `scale_speed` to change the playback speed."""
 
     def heard_at(self) -> float | None:
         """Return the time of the cluster's last recorded response, mapped to `time.monotonic()`, or None if unknown."""
@@ -148,7 +150,7 @@ class ReplayFeed:
         """Pause or resume playback. At the end of the tape, restart from the beginning."""
         self._commands.put(self._toggle)
 
-    def play_at(self, factor: float) -> float:
+    def scale_speed(self, factor: float) -> float:
         """Multiply the playback speed by `factor`, within the limits, and return the new speed."""
         speed = min(MOST_SPEED, max(LEAST_SPEED, self._playing.speed * factor))
         self._commands.put(lambda: self._update_status(speed=speed))
@@ -170,7 +172,7 @@ class ReplayFeed:
         """Jump to the time `at` without pausing or resuming playback."""
         self._commands.put(lambda: self._seek(at))
 
-    def leap(self, seconds: float) -> None:
+    def seek_by(self, seconds: float) -> None:
         """Jump forward or back by `seconds`. Jumps in quick succession add up."""
         self._commands.put(lambda: self._seek(self._player.at + seconds))
 
@@ -216,17 +218,17 @@ class ReplayFeed:
         """Do one tick of work: continue a problem search, load the timeline's history, or play the elapsed time."""
         status = self._playing
         if status.is_searching:
-            found = self._player.look_for_problem()
+            found = self._player.find_next_problem()
             if found is not None:
                 self._finish_search(found, "There are no more problems.")
             return
         if self._player.lacks_past:  # the seek target is on screen and no other seek is queued
-            self._player.recall()
+            self._player.load_history()
             return
         if not status.is_running:
             return
         elapsed_s = min(time.monotonic() - self._status_updated_at, LATE_S)
-        gap_ends_at = self._player.hole_ends_at
+        gap_ends_at = self._player.gap_ends_at
         self._player.play_until(gap_ends_at or status.at + elapsed_s * status.speed)
         if self._player.is_at_end and self._player.at >= status.ends_at:
             self._handle_end()
@@ -293,7 +295,7 @@ class ReplayFeed:
         player, playing = self._player, self._playing
         self._silent_s = player.silent_s
         snapshot, connectors = player.snapshot, player.shown.connectors()
-        problems = player.shown.problems() or self._problems.look(snapshot, now=snapshot.taken_at)
+        problems = player.shown.problems() or self._problems.check(snapshot, now=snapshot.taken_at)
         state = ClusterPicture(
             snapshot, player.rates(), self._groups_with_consumers(), player.timeline(), connectors, problems
         )

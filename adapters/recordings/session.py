@@ -84,7 +84,7 @@ class Session:
             await self._wait_for_reducer()
             self._pin_topics()
             self._choose_groups()
-            self._recorder.beat(self._source_health())
+            self._recorder.tick(self._source_health())
             on_second()
             due = max(due + FRAME_S, time.monotonic())
             await asyncio.sleep(due - time.monotonic())
@@ -92,7 +92,7 @@ class Session:
     async def _wait_for_reducer(self) -> None:
         """Wait until the reducer is idle and its updates have been published, in case it runs on another thread."""
         is_free = asyncio.Event()
-        self._cluster.pictures.between_pictures(is_free.set)
+        self._cluster.pictures.run_with_reducer(is_free.set)
         await is_free.wait()
 
     def _choose_groups(self) -> None:
@@ -103,7 +103,7 @@ class Session:
         self._groups, wanted = picture.groups, chosen(picture.groups, picture.problems)
         if wanted != self._wanted:
             self._wanted = wanted
-            self._cluster.groups.look_at(wanted)
+            self._cluster.groups.set_interest(wanted)
 
     def _source_health(self) -> SourceHealth:
         """Return the current health of the connection to the cluster."""
@@ -126,7 +126,7 @@ class Session:
 
     def finish(self) -> None:
         """Stop recording, write the buffered steps and close the store. Raises OSError if writing fails."""
-        self._cluster.pictures.stop_telling(self._recorder)
+        self._cluster.pictures.remove_listener(self._recorder)
         self._recorder.close()
 
 

@@ -14,12 +14,14 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, FrameKind, file_header, frame
 from ktui.adapters.recordings.index import ChapterIndex
 from ktui.adapters.recordings.recording import Recording
+from ktui.aliases import method_aliases
 
 LEVEL: Final = 6
 KEPT_PART: Final = 0.75
 """The fraction of the size limit that is retained when the oldest chapters are dropped."""
 
 
+@method_aliases(make_room="free_space")
 class Store(Protocol):
     """The destination of a recorder: a file or a directory of files. Failed writes raise OSError."""
 
@@ -50,7 +52,7 @@ class Store(Protocol):
     def needs_chapter(self, at: float) -> bool:
         """Return whether a new chapter must start now, however short the current one is."""
 
-    def make_room(self, at: float) -> int:
+    def free_space(self, at: float) -> int:
         """Delete old data before a new chapter starts, and return the number of bytes freed."""
 
     def begin_chapter(self, at: float, payload: bytes, *, begins_anew: bool) -> None:
@@ -65,6 +67,7 @@ class Store(Protocol):
     def close(self) -> None: ...
 
 
+@method_aliases(make_room="free_space")
 class RecordingFile:
     """A store that appends frames to a single file. The file is locked against other writers while it is open."""
 
@@ -142,7 +145,7 @@ class RecordingFile:
         """Return False, because a single file never forces a new chapter."""
         return False
 
-    def make_room(self, at: float) -> int:
+    def free_space(self, at: float) -> int:
         """Drop the oldest chapters if the file is over its limit, and return the number of bytes freed.
 
         Raises OSError if the disk has too little space for the rewrite.

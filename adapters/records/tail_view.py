@@ -9,6 +9,7 @@ from enum import StrEnum
 
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 
@@ -188,6 +189,7 @@ class Window:
         return [record for number in wanted if (record := self.get(number)) is not None]
 
 
+@method_aliases(topics_without="topics_without_matches")
 @dataclass(frozen=True, eq=False)
 class TailSnapshot:
     """The state of a tail at one point in time, compared by identity.
@@ -237,7 +239,7 @@ class TailSnapshot:
         )
 
     @property
-    def topics_without(self) -> tuple[str, ...]:
+    def topics_without_matches(self) -> tuple[str, ...]:
         """Return the searched topics that were read completely and contain no match."""
         if self.stopped is StopReason.MAX:
             return ()  # Matches beyond the maximum were not counted.

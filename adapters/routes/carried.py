@@ -38,7 +38,7 @@ def carry(words: Sequence[str], on_end: OnEnd) -> socket.socket:
         parent_socket.close()
         child_socket.close()
         raise
-    threading.Thread(target=program.attend, name=f"supervise {words[0]}", daemon=True).start()
+    threading.Thread(target=program.supervise, name=f"supervise {words[0]}", daemon=True).start()
     return parent_socket
 
 
@@ -52,7 +52,7 @@ class _RelayProcess:
         self._child_socket = child_socket
         self._on_end = on_end
         self._stderr_tail = b""
-        guard = ProgramGuard.here()
+        guard = ProgramGuard.instance()
         self._process = subprocess.Popen(
             argv,
             stdin=child_socket.fileno(),
@@ -60,9 +60,9 @@ class _RelayProcess:
             stderr=subprocess.PIPE,
             start_new_session=True,
         )
-        guard.keep(-self._process.pid)
+        guard.register(-self._process.pid)
 
-    def attend(self) -> None:
+    def supervise(self) -> None:
         """Block until the process exits, terminating it if our end of the socket closes, and then clean up."""
         assert self._process.stderr is not None
         stderr_fd = self._process.stderr.fileno()
@@ -109,7 +109,7 @@ class _RelayProcess:
         The group is signalled first, because the PID cannot be reused until `wait` is called.
         """
         self._signal_group(signal.SIGTERM)
-        ProgramGuard.here().let_go(-self._process.pid)
+        ProgramGuard.instance().unregister(-self._process.pid)
         code = self._process.wait()
         assert self._process.stderr is not None
         self._process.stderr.close()

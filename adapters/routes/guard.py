@@ -16,6 +16,8 @@ import threading
 from pathlib import Path
 from typing import ClassVar, Final
 
+from ktui.aliases import method_aliases
+
 _SCRIPT: Final = """
 trap '' INT TERM HUP QUIT TSTP
 left=' '
@@ -50,6 +52,7 @@ def _raise_open_file_limit() -> None:
             resource.setrlimit(resource.RLIMIT_NOFILE, (limit, hard))
 
 
+@method_aliases(here="instance", keep="register", let_go="unregister")
 class ProgramGuard:
     """A watchdog process that kills the registered child processes when ktui exits.
 
@@ -75,11 +78,11 @@ class ProgramGuard:
         )
         os.close(read_fd)
 
-    def keep(self, who: int) -> None:
+    def register(self, who: int) -> None:
         """Register a process to kill on exit. `who` is a PID, or a negated process group ID."""
         self._send(f"+ {who}\n")
 
-    def let_go(self, who: int) -> None:
+    def unregister(self, who: int) -> None:
         """Unregister a process that has exited. Call this before reaping it, while its PID cannot be reused."""
         self._send(f"- {who}\n")
 
@@ -92,7 +95,7 @@ class ProgramGuard:
     _instance_lock: ClassVar[threading.Lock] = threading.Lock()
 
     @classmethod
-    def here(cls) -> ProgramGuard:
+    def instance(cls) -> ProgramGuard:
         """Return the shared watchdog, starting it on first use."""
         with cls._instance_lock:
             cls._instance = cls._instance or cls()

@@ -9,6 +9,7 @@ from typing import Final, TypeVar
 
 from ktui.adapters.common.login_tries import Clock, LoginTries
 from ktui.adapters.common.web_address import WebAddress
+from ktui.aliases import method_aliases
 
 T = TypeVar("T")
 
@@ -27,6 +28,7 @@ class NotLetIn(Exception):
         self.told = told
 
 
+@method_aliases(recall="restore", tried="run")
 class LoginTurns:
     """A thread-safe gate for one account on one server. It lets one attempt go first, and backs off after a
     rejection.
@@ -41,7 +43,7 @@ class LoginTurns:
         """True if an attempt in the current burst was accepted."""
         self._refusal: NotLetIn | None = None
 
-    def tried(self, attempt: Callable[[], T]) -> T:
+    def run(self, attempt: Callable[[], T]) -> T:
         """Call `attempt` when it is this thread's turn, and return its result.
 
         If it raises NotLetIn, the exception from that error's factory is raised instead, for this caller and
@@ -61,10 +63,10 @@ class LoginTurns:
                 self._pending -= 1
                 self._is_proven = self._is_proven and self._pending > 0
 
-    def recall(self, refusals: int, wait_s: float, refusal: NotLetIn) -> None:
+    def restore(self, refusals: int, wait_s: float, refusal: NotLetIn) -> None:
         """Restore the rejection count and backoff that an earlier process saved."""
         self._refusal = refusal
-        self.tries.recall(refusals, wait_s)
+        self.tries.restore(refusals, wait_s)
 
     def _run_attempt(self, attempt: Callable[[], T]) -> T:
         """Call `attempt`, and record whether the server accepted or rejected the credentials."""
@@ -72,10 +74,10 @@ class LoginTurns:
             result = attempt()
         except NotLetIn as refusal:
             self._is_proven, self._refusal = False, refusal
-            self.tries.refused()
+            self.tries.record_rejection()
             raise refusal.told() from None
         self._is_proven = True
-        self.tries.accepted()
+        self.tries.record_success()
         return result
 
 
@@ -90,4 +92,4 @@ def turns_at(address: WebAddress) -> LoginTurns:
 def wish_all(at: Iterable[WebAddress] | None = None) -> None:
     """End the authentication backoff for the given addresses, or for all addresses if `at` is None."""
     for address in list(_gates) if at is None else at:
-        turns_at(address).tries.wish()
+        turns_at(address).tries.retry_now()

@@ -57,6 +57,6 @@ class ProgramRoute(Route):
         outcome = f"was killed by signal {-code}" if code < 0 else f"exited with status {code}"
         self._exit_reasons[address] = f"{self.label} {outcome}" + (f": {stderr_line}" if stderr_line else "")
 
-    def why_ended(self, address: Address) -> str | None:
+    def disconnect_reason(self, address: Address) -> str | None:
         """Return how the last process for this address failed, or None if it did not."""
         return self._exit_reasons.get(address)

@@ -52,14 +52,14 @@ class Proxy(Route):
     def login_wait_s(self) -> float:
         return self._login_gate.tries.wait_s
 
-    def wish(self) -> None:
-        self._login_gate.tries.wish()
+    def retry_now(self) -> None:
+        self._login_gate.tries.retry_now()
 
     def _open(self, address: Address, timeout_s: float) -> socket.socket:
         """Connect through the proxy, backing off if it has rejected the credentials."""
         if self._login is None:
             return self._connect(address, timeout_s)
-        return self._login_gate.tried(partial(self._connect, address, timeout_s))
+        return self._login_gate.run(partial(self._connect, address, timeout_s))
 
     def _connect(self, address: Address, timeout_s: float) -> socket.socket:
         """Connect to the proxy and complete the handshake for an address. Raises HopFailed or NotLetIn."""

@@ -9,6 +9,7 @@ from abc import ABC, abstractmethod
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
+from ktui.aliases import method_aliases
 
 _VALID_HOST: Final = re.compile(
     r"[A-Za-z0-9_][A-Za-z0-9_.-]*|[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(%[A-Za-z0-9_.-]+)?"
@@ -20,6 +21,13 @@ class HopFailed(OSError):
     """Raised when a tunnel fails. The message names the hop that failed and the reason."""
 
 
+@method_aliases(
+    ask_nobody="disable_prompts",
+    explained="explain_error",
+    needs_person="needs_user_input",
+    why_ended="disconnect_reason",
+    wish="retry_now",
+)
 class Route(ABC):
     """A thread-safe way to open sockets to addresses that cannot be reached directly.
 
@@ -48,17 +56,17 @@ class Route(ABC):
     @abstractmethod
     def _open(self, address: Address, timeout_s: float) -> socket.socket: ...
 
-    def explained(self, address: Address, error: Exception) -> Exception:
+    def explain_error(self, address: Address, error: Exception) -> Exception:
         """Replace a bare EOF or connection error with a HopFailed if the tunnel caused it. This blocks.
 
         Any other error is returned unchanged.
         """
         if not isinstance(error, EOFError | ConnectionError | ssl.SSLEOFError):
             return error
-        reason = self.why_ended(address)
+        reason = self.disconnect_reason(address)
         return error if reason is None else HopFailed(reason)
 
-    def why_ended(self, address: Address) -> str | None:
+    def disconnect_reason(self, address: Address) -> str | None:
         """Return why the tunnel just dropped a connection to this address, or None if the server closed it.
         This blocks.
         """
@@ -72,15 +80,15 @@ class Route(ABC):
         """
         return 0.0
 
-    def wish(self) -> None:  # noqa: B027 - most tunnels need no credentials
+    def retry_now(self) -> None:  # noqa: B027 - most tunnels need no credentials
         """End the tunnel's authentication backoff, so that the next attempt is made immediately."""
 
     @property
-    def needs_person(self) -> bool:
+    def needs_user_input(self) -> bool:
         """Return whether authentication failed for lack of input from the user, which `log_in` can prompt for."""
         return False
 
-    def ask_nobody(self) -> None:  # noqa: B027 - most tunnels never prompt
+    def disable_prompts(self) -> None:  # noqa: B027 - most tunnels never prompt
         """Suppress all password prompts, including graphical ones, until `log_in` is called."""
 
     def log_in(self) -> None:  # noqa: B027 - most tunnels have nothing to do

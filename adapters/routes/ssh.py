@@ -71,25 +71,25 @@ class SshRoute(Route):
         self._may_use_askpass = True
 
     @property
-    def needs_person(self) -> bool:
+    def needs_user_input(self) -> bool:
         return self._failures > 0 and (
             _UNKNOWN_HOST in self._failure or bool(_AUTH_REJECTED.search(self._failure))
         )
 
-    def ask_nobody(self) -> None:
+    def disable_prompts(self) -> None:
         self._may_use_askpass = False
 
     @property
     def login_wait_s(self) -> float:
         return self._login_backoff.wait_s
 
-    def wish(self) -> None:
-        self._login_backoff.wish()
+    def retry_now(self) -> None:
+        self._login_backoff.retry_now()
         self._next_at = 0.0
 
     def log_in(self) -> None:
         self._may_use_askpass = True
-        self.wish()  # A user who selects a cluster can be prompted again, even after a typo.
+        self.retry_now()  # A user who selects a cluster can be prompted again, even after a typo.
         with contextlib.suppress(HopFailed):
             self._ensure_master(may_ask=True)
 
@@ -99,7 +99,7 @@ class SshRoute(Route):
         This ignores the caller's timeout, so that the next caller finds the connection ready.
         """
         with self._lock:
-            if self._master is not None and self._master.serves():
+            if self._master is not None and self._master.is_alive():
                 return self._master
             if self._login_backoff.wait_s or self._clock() < self._next_at:
                 raise HopFailed(self._failure)
@@ -108,7 +108,7 @@ class SshRoute(Route):
             except HopFailed as failure:
                 self._record_failure(str(failure))
                 raise
-            self._login_backoff.accepted()
+            self._login_backoff.record_success()
             self._failures = 0
             return self._master
 
@@ -118,20 +118,20 @@ class SshRoute(Route):
         self._next_at = self._clock() + min(_INITIAL_BACKOFF_S * 2**self._failures, _MAX_BACKOFF_S)
         self._failures = min(self._failures + 1, 16)
         if _AUTH_REJECTED.search(reason):
-            self._login_backoff.refused()
+            self._login_backoff.record_rejection()
 
     def _start_master(self, may_ask: bool) -> SshConnection:
         """Start a master connection and wait until it has authenticated. Raises HopFailed on failure."""
-        control_path = ProgramGuard.here().folder / str(next(_master_ids))
+        control_path = ProgramGuard.instance().folder / str(next(_master_ids))
         try:
             master = SshConnection(
                 control_path, self._destination, may_ask=may_ask, may_use_askpass=self._may_use_askpass
             )
         except OSError as error:
             raise HopFailed(f"ssh cannot be started: {error.strerror}") from None
-        if not master.is_ready(None if may_ask else _LOGIN_TIMEOUT_S):
+        if not master.wait_until_ready(None if may_ask else _LOGIN_TIMEOUT_S):
             raise HopFailed(
-                f"cannot open an SSH connection to {self._host}: {master.last_words or 'timed out'}"
+                f"cannot open an SSH connection to {self._host}: {master.failure_reason or 'timed out'}"
             )
         return master
 
@@ -141,15 +141,15 @@ class SshRoute(Route):
         try:
             return master.connect(address, timeout_s)
         except OSError as error:
-            if not master.serves():
+            if not master.is_alive():
                 raise HopFailed(self._connection_lost_message()) from None
             raise HopFailed(f"cannot reach {address} through SSH: {str(error) or 'timed out'}") from None
 
-    def why_ended(self, address: Address) -> str | None:
+    def disconnect_reason(self, address: Address) -> str | None:
         """Return a message if the SSH connection was lost or the address is unreachable, or else None."""
         master = self._master
-        refusal = master.refusal(address) if master is not None and master.serves() else None
-        if master is None or not master.serves():
+        refusal = master.probe(address) if master is not None and master.is_alive() else None
+        if master is None or not master.is_alive():
             return self._connection_lost_message()
         return refusal and f"{self._host} cannot reach {address}: {refusal}"
 

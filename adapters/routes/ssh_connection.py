@@ -17,6 +17,7 @@ from typing import Final
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.routes.carried import has_ended, last_line, waited_for
 from ktui.adapters.routes.guard import ProgramGuard
+from ktui.aliases import method_aliases
 
 _MASTER_OPTIONS: Final = (
     "IgnoreUnknown=ForkAfterAuthentication",
@@ -48,6 +49,7 @@ _FOLLOW_UP_ERRORS: Final = re.compile(
 _MAX_STDERR_BYTES: Final = 4_096
 
 
+@method_aliases(is_ready="wait_until_ready", last_words="failure_reason", refusal="probe", serves="is_alive")
 class SshConnection:
     """An `ssh` master process that forwards connections. Its sockets are in a directory that only this user can
     access.
@@ -82,11 +84,11 @@ class SshConnection:
             start_new_session=not may_ask,
             env=os.environ if may_ask or not askpass else {**os.environ, "SSH_ASKPASS_REQUIRE": "force"},
         )
-        ProgramGuard.here().keep(self._process.pid)
+        ProgramGuard.instance().register(self._process.pid)
         threading.Thread(target=self._supervise, name="supervise ssh", daemon=True).start()
 
     @property
-    def last_words(self) -> str:
+    def failure_reason(self) -> str:
         """Return why the connection failed, taken from ssh's standard error."""
         lines = self._stderr_tail.splitlines()
         relevant = [line for line in lines if not _FOLLOW_UP_ERRORS.search(line)]
@@ -95,7 +97,7 @@ class SshConnection:
             return refused[1]
         return _CONNECT_PREFIX.sub("", reason) if relevant == lines else reason.removeprefix("ssh: ")
 
-    def is_ready(self, limit_s: float | None) -> bool:
+    def wait_until_ready(self, limit_s: float | None) -> bool:
         """Wait until ssh has authenticated and created its control socket. Return False if it fails or times out."""
         deadline = None if limit_s is None else time.monotonic() + limit_s
         while not has_ended(self._process):
@@ -110,7 +112,7 @@ class SshConnection:
         self._stderr_closed.wait(_STDERR_WAIT_S)
         return False
 
-    def serves(self) -> bool:
+    def is_alive(self) -> bool:
         """Return whether the master still has its connection.
 
         The process exits only later, after all forwarded connections have ended. So this checks for the
@@ -145,7 +147,7 @@ class SshConnection:
             raise
         return sock
 
-    def refusal(self, address: Address) -> str | None:
+    def probe(self, address: Address) -> str | None:
         """Return why the far end cannot reach an address, or None if it can.
 
         This makes a new attempt, because ssh does not say which connection was refused.
@@ -203,6 +205,6 @@ class SshConnection:
         self._stderr_closed.set()
         while not waited_for(self._process, _EXIT_WAIT_S):
             pass
-        ProgramGuard.here().let_go(self._process.pid)
+        ProgramGuard.instance().unregister(self._process.pid)
         self._process.wait()
         self._process.stderr.close()

@@ -144,7 +144,7 @@ class _TunnelConnection(http.client.HTTPConnection):
         except OSError as error:
             if self._via is None:
                 raise
-            raise self._via.explained(Address(self.host, self.port), error) from None
+            raise self._via.explain_error(Address(self.host, self.port), error) from None
 
 
 class _HttpHandler(urllib.request.HTTPHandler):

@@ -15,10 +15,12 @@ from ktui.adapters.routes.free_sockets import FreeSockets
 from ktui.adapters.routes.login_turns import NotLetIn, turns_at
 from ktui.adapters.routes.route import Route
 from ktui.adapters.routes.web import opener
+from ktui.aliases import method_aliases
 
 _PLAINTEXT_SERVER_ERRORS: Final = frozenset({"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "HTTP_REQUEST"})
 
 
+@method_aliases(ask="request")
 class WebServer:
     """A thread-safe, blocking HTTP client for one JSON API, with connection reuse and Basic authentication."""
 
@@ -39,7 +41,7 @@ class WebServer:
         self._media_type = kind
         self._opener = opener(via, *handlers, tls=tls, free=FreeSockets())
 
-    def ask(self, path: str, sent: bytes | None = None, method: str | None = None) -> bytes:
+    def request(self, path: str, sent: bytes | None = None, method: str | None = None) -> bytes:
         """Send a request and return the response body. If there is a body (`sent`), the method defaults to POST.
 
         Raises HTTPError if the server rejects the request, and another URLError if nothing was sent. Any other
@@ -52,7 +54,7 @@ class WebServer:
         if self._login is None:
             return self._send(request)
         request.add_unredirected_header("Authorization", f"Basic {self._login.reveal()}")
-        return self._login_gate.tried(partial(self._send_authenticated, request))
+        return self._login_gate.run(partial(self._send_authenticated, request))
 
     def _send(self, request: urllib.request.Request) -> bytes:
         """Send a request and return the response body."""

@@ -46,12 +46,14 @@ from ktui.adapters.sandbox.storage import (
     format_storage,
     write_configs,
 )
+from ktui.aliases import method_aliases
 
 Progress = Callable[[str], None]
 
 _MAX_PORT_ATTEMPTS: Final = 3
 
 
+@method_aliases(fault="inject_fault")
 class Sandbox:
     """A local Kafka cluster, identified by its data directory.
 
@@ -105,7 +107,7 @@ class Sandbox:
         with self._lock():
             state = self._add_missing_workers(self._reconcile_state(load_state(self._data_dir)))
             before = self.status()
-            if before.is_whole and not before.is_orphaned:
+            if before.is_fully_running and not before.is_orphaned:
                 return replace(before, was_running=True)
             self._kill_stray_servers(state)
             if state is None or not before.is_running:
@@ -133,7 +135,7 @@ class Sandbox:
             self._guard.close()
             self._guard = None
 
-    def fault(self, action: Fault, name: str) -> SandboxStatus:
+    def inject_fault(self, action: Fault, name: str) -> SandboxStatus:
         """Kill, hang, resume, stop or restart the named node, and return the status once that is done."""
         with self._lock():
             state = load_state(self._data_dir)
@@ -167,8 +169,8 @@ class Sandbox:
             state = with_controller(state, cluster_id_of(self._data_dir, state), port)
             save_state(self._data_dir, state)
             format_migrating_controller(self._prepare_runtime(), self._data_dir, state)
-            self._start_nodes(state.of_role(Role.CONTROLLER), brokers=())
-            for broker in state.of_role(Role.BROKER):
+            self._start_nodes(state.nodes_with_role(Role.CONTROLLER), brokers=())
+            for broker in state.nodes_with_role(Role.BROKER):
                 self._stop_node(broker)
                 self._start_nodes((broker,), brokers=())
             return self.status()
@@ -220,7 +222,7 @@ class Sandbox:
         """Add any missing Connect workers to the state, save it and return it."""
         if state is None:
             return None
-        missing = self._spec.connect_workers - len(state.of_role(Role.CONNECT))
+        missing = self._spec.connect_workers - len(state.nodes_with_role(Role.CONNECT))
         if missing > 0:
             state = with_workers(state, claim_ports(self._data_dir, missing, keeps=True))
             save_state(self._data_dir, state)
@@ -257,7 +259,7 @@ class Sandbox:
             save_state(self._data_dir, state)
             try:
                 started = self._start_nodes(
-                    state.nodes, brokers=[node.id for node in state.of_role(Role.BROKER)]
+                    state.nodes, brokers=[node.id for node in state.nodes_with_role(Role.BROKER)]
                 )
                 break
             except NodeFailed as error:
@@ -278,7 +280,7 @@ class Sandbox:
             return
         try:
             if passwords := passwords_of(self._data_dir, state):
-                make_users([node.port for node in state.of_role(Role.BROKER)], passwords)
+                make_users([node.port for node in state.nodes_with_role(Role.BROKER)], passwords)
             make_connectors(self._data_dir, state)
         except SandboxError:
             self._roll_back_start(started)
@@ -349,7 +351,7 @@ class Sandbox:
             raise SandboxError(f"the state file in {self._data_dir} was removed")
         release = release_of(state.kafka_version)
         runtime = Runtime(find_java(), state.mode, class_path(release, self._progress))
-        if state.of_role(Role.CONNECT):
+        if state.nodes_with_role(Role.CONNECT):
             runtime = replace(runtime, connect_jars=class_path(CONNECT_RELEASE, self._progress))
         prepare(self._data_dir, state)
         write_configs(self._data_dir, state)

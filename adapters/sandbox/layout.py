@@ -105,7 +105,7 @@ def with_controller(state: SandboxState, cluster_id: str, port: int) -> SandboxS
 
 def with_workers(state: SandboxState, ports: Sequence[int]) -> SandboxState:
     """Return the state with one additional Connect worker on each of `ports`."""
-    first = len(state.of_role(Role.CONNECT)) + 1
+    first = len(state.nodes_with_role(Role.CONNECT)) + 1
     workers = (
         Node(name=f"{Role.CONNECT}-{number}", role=Role.CONNECT, id=number, port=port)
         for number, port in enumerate(ports, first)
@@ -125,7 +125,7 @@ def new_id() -> str:
 
 def servers_of(state: SandboxState, role: Role) -> str:
     """Return the addresses of the nodes with a role, as `host:port,host:port`."""
-    return ",".join(f"{HOST}:{node.port}" for node in state.of_role(role))
+    return ",".join(f"{HOST}:{node.port}" for node in state.nodes_with_role(role))
 
 
 def controller_servers(state: SandboxState) -> str:

@@ -66,7 +66,7 @@ def server_properties(
     """
     settings: dict[str, object] = {
         **_SMALL_FOOTPRINT,
-        **_internal_topic_settings(len(state.of_role(Role.BROKER))),
+        **_internal_topic_settings(len(state.nodes_with_role(Role.BROKER))),
     }
     settings |= authorizer_settings(state)
     if state.mode is Mode.KRAFT:
@@ -100,7 +100,7 @@ def zookeeper_properties(data_dir: Path, state: SandboxState, node: Node) -> str
         "autopurge.snapRetainCount": 3,
         "autopurge.purgeInterval": 1,
     }
-    ensemble = state.of_role(Role.ZOOKEEPER)
+    ensemble = state.nodes_with_role(Role.ZOOKEEPER)
     if len(ensemble) > 1:
         settings |= {f"server.{peer.id}": ":".join((HOST, *map(str, peer.peer_ports))) for peer in ensemble}
     return properties_text({name: str(value) for name, value in settings.items()})

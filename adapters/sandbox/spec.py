@@ -9,6 +9,7 @@ from pathlib import Path
 from types import MappingProxyType
 from typing import Final
 
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 HOST: Final = "127.0.0.1"
@@ -117,6 +118,7 @@ class Way:
     """A client.properties file."""
 
 
+@method_aliases(count_of_brokers="broker_count", is_whole="is_fully_running")
 @frozen(kw_only=True)
 class SandboxStatus:
     """The current status of a sandbox. Addresses are comma-separated `host:port` lists."""
@@ -144,11 +146,11 @@ class SandboxStatus:
         return any(node.pid is not None for node in self.nodes)
 
     @property
-    def count_of_brokers(self) -> int:
+    def broker_count(self) -> int:
         """Return the number of brokers, whether they are running or not."""
         return sum(node.role is Role.BROKER for node in self.nodes)
 
     @property
-    def is_whole(self) -> bool:
+    def is_fully_running(self) -> bool:
         """Return whether the sandbox has nodes and all of them are running."""
         return bool(self.nodes) and all(node.state is NodeState.RUNNING for node in self.nodes)

@@ -10,6 +10,7 @@ from typing import Any, Final
 
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.spec import Mode, Role, SandboxSpec, Security
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 STATE_FILE: Final = "sandbox.json"
@@ -54,6 +55,7 @@ class Node:
         return self.id in (1, FIRST_CONTROLLER)
 
 
+@method_aliases(of_role="nodes_with_role")
 @frozen(kw_only=True)
 class SandboxState:
     """The contents of a sandbox's state file."""
@@ -68,20 +70,20 @@ class SandboxState:
     owner: Process | None = None
     """The process that is responsible for stopping the sandbox, or None if it was left running on purpose."""
 
-    def of_role(self, role: Role) -> tuple[Node, ...]:
+    def nodes_with_role(self, role: Role) -> tuple[Node, ...]:
         """Return the nodes that have this role."""
         return tuple(node for node in self.nodes if node.role is role)
 
     @property
     def voters(self) -> dict[Node, int]:
         """Return the dedicated and combined KRaft controllers, each mapped to its controller port."""
-        dedicated = {node: node.port for node in self.of_role(Role.CONTROLLER)}
+        dedicated = {node: node.port for node in self.nodes_with_role(Role.CONTROLLER)}
         return dedicated | {node: node.controller_port for node in self.nodes if node.controller_port}
 
     @property
     def is_migrating(self) -> bool:
         """Return whether this is a ZooKeeper cluster that is migrating to KRaft controllers."""
-        return self.mode is Mode.ZOOKEEPER and bool(self.of_role(Role.CONTROLLER))
+        return self.mode is Mode.ZOOKEEPER and bool(self.nodes_with_role(Role.CONTROLLER))
 
     def with_node(self, changed: Node) -> SandboxState:
         """Return a copy in which `changed` replaces the node with the same name."""
@@ -91,16 +93,16 @@ class SandboxState:
 
     def spec(self, data_dir: Path) -> SandboxSpec:
         """Rebuild the spec from which this sandbox was created."""
-        coordinators = self.of_role(Role.ZOOKEEPER) if self.mode is Mode.ZOOKEEPER else self.voters
+        coordinators = self.nodes_with_role(Role.ZOOKEEPER) if self.mode is Mode.ZOOKEEPER else self.voters
         return SandboxSpec(
             self.mode,
             data_dir,
-            brokers=len(self.of_role(Role.BROKER)),
+            brokers=len(self.nodes_with_role(Role.BROKER)),
             controllers=len(coordinators),
             properties=self.properties,
             security=self.security,
             kafka_version=self.kafka_version,
-            connect_workers=len(self.of_role(Role.CONNECT)),
+            connect_workers=len(self.nodes_with_role(Role.CONNECT)),
             is_combined=any(node.controller_port for node in self.nodes),
         )
 

@@ -51,7 +51,7 @@ def format_storage(runtime: Runtime, data_dir: Path, state: SandboxState) -> Non
     for node in state.nodes:
         data_folder(data_dir, node).mkdir(parents=True)
     if state.mode is Mode.ZOOKEEPER:
-        for node in state.of_role(Role.ZOOKEEPER):
+        for node in state.nodes_with_role(Role.ZOOKEEPER):
             (data_folder(data_dir, node) / "myid").write_text(f"{node.id}\n", encoding="ascii")
         return
     first, *others = state.voters
@@ -67,7 +67,7 @@ def format_storage(runtime: Runtime, data_dir: Path, state: SandboxState) -> Non
             shutil.copy(
                 data_folder(data_dir, first) / _BOOTSTRAP_FILE, data_folder(data_dir, node) / _BOOTSTRAP_FILE
             )
-    for node in {*others, *state.of_role(Role.BROKER)} - {first}:
+    for node in {*others, *state.nodes_with_role(Role.BROKER)} - {first}:
         _write_meta_properties(data_dir, state, node)
 
 
@@ -76,7 +76,7 @@ def cluster_id_of(data_dir: Path, state: SandboxState) -> str:
 
     Raises SandboxError if there is no ID, as is the case before the brokers have run.
     """
-    path = data_folder(data_dir, state.of_role(Role.BROKER)[0]) / "meta.properties"
+    path = data_folder(data_dir, state.nodes_with_role(Role.BROKER)[0]) / "meta.properties"
     try:
         lines = path.read_text(encoding="ascii").splitlines()
         return next(line.partition("=")[2] for line in lines if line.startswith("cluster.id="))
@@ -88,7 +88,7 @@ def format_migrating_controller(runtime: Runtime, data_dir: Path, state: Sandbox
     """Format the data directory of the controller to which a ZooKeeper cluster migrates. Its voters come from
     its config.
     """
-    (node,) = state.of_role(Role.CONTROLLER)
+    (node,) = state.nodes_with_role(Role.CONTROLLER)
     data_folder(data_dir, node).mkdir(parents=True)
     _run_format(runtime, data_dir, state, node, ())
 

@@ -14,6 +14,7 @@ from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.records.decoding.registry_client import Failed, SchemaId
 from ktui.adapters.schemas.difference import FieldChange, differences, version_fields
 from ktui.adapters.schemas.subjects import SchemaSubject, SubjectRegistry, SubjectVersion, Version, in_thread
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 PERIOD_S: Final = 30.0
@@ -65,6 +66,7 @@ class _Request(NamedTuple):
     ask: Callable[[], object]
 
 
+@method_aliases(look_at="set_visible", make_stale="invalidate", page_wanted="selected_version")
 class SubjectCache:
     """A cache of Schema Registry subjects that loads them in the background, on demand.
 
@@ -98,7 +100,7 @@ class SubjectCache:
         self._visible = ShownSubjects()
         self._tasks: set[asyncio.Task[None]] = set()
 
-    def look_at(self, wish: ShownSubjects) -> None:
+    def set_visible(self, wish: ShownSubjects) -> None:
         """Set the visible subjects, replacing the previous ones, and fetch any data that is missing or stale."""
         now = self._clock()
         if self._names_requested_at is None or now - self._names_requested_at >= (
@@ -109,12 +111,12 @@ class SubjectCache:
         self._visible = wish
         self._start_due_requests()
 
-    def make_stale(self) -> None:
+    def invalidate(self) -> None:
         """Mark all data as stale, so that it is fetched again the next time it is visible."""
         self._names_requested_at = None
         self._requested_at.clear()
 
-    def page_wanted(self) -> SubjectVersion | None:
+    def selected_version(self) -> SubjectVersion | None:
         """Return the selected subject version, or None if nothing is selected or the subject is not loaded yet."""
         visible = self._visible
         subject = self.subjects.get(visible.selected or "")
@@ -144,7 +146,7 @@ class SubjectCache:
         first = () if visible.selected is None else (visible.selected,)
         for name in dict.fromkeys((*first, *visible.names)):
             yield _Request(self.subjects, name, partial(registry.subject, name, self._global_level))
-            page = self.page_wanted() if name == visible.selected else None
+            page = self.selected_version() if name == visible.selected else None
             if page is not None:
                 cached = self.pages.get(page)
                 yield _Request(
@@ -154,7 +156,7 @@ class SubjectCache:
                 )
         for usage in visible.met:
             if usage not in self.places:
-                yield _Request(self.places, usage, partial(registry.places, *usage))
+                yield _Request(self.places, usage, partial(registry.locate_schema, *usage))
 
     def _start_task(self, work: Coroutine[object, object, None]) -> None:
         """Run a coroutine as a tracked background task."""
@@ -179,7 +181,7 @@ class SubjectCache:
             self.error = str(error)
             return
         with contextlib.suppress(AdapterError):  # On failure, the level is fetched with each subject.
-            self._global_level = await in_thread(self._registry.general_rule)
+            self._global_level = await in_thread(self._registry.global_compatibility)
 
     async def _run_request(self, request: _Request) -> None:
         """Run a request and cache its result. On failure, record the error and keep the previous value."""
@@ -206,7 +208,7 @@ def _fetch_version_details(
         with contextlib.suppress(ConfigError):  # The text is still shown.
             changes = differences(version_fields(registry.version(name, before)), version_fields(version))
     try:
-        users = registry.referring(wanted)
+        users = registry.referenced_by(wanted)
     except Failed:
         users = () if cached is None else cached.users
-    return SchemaPage(version, version.laid_out, before, changes, users)
+    return SchemaPage(version, version.formatted_text, before, changes, users)

@@ -59,13 +59,13 @@ def check(registry: SubjectRegistry, subject: str, candidate: Candidate) -> Sche
     except Absent:
         _validate_for_new_subject(registry, subject, candidate)
         return SchemaCheck(None)
-    level = registry.rule(subject)
+    level = registry.effective_compatibility(subject)
     references = newest.uses if candidate.uses is None else candidate.uses
     numbers = [newest.number]
     if level.endswith(TRANSITIVE):
-        numbers = sorted({*registry.numbers(subject), newest.number}, reverse=True)
+        numbers = sorted({*registry.version_numbers(subject), newest.number}, reverse=True)
     for index, number in enumerate(numbers):
-        verdict = registry.verdict(
+        verdict = registry.test_compatibility(
             subject, candidate.text, newest.kind, references, number, beside=newest.beside
         )
         if not verdict.is_compatible:
@@ -87,7 +87,7 @@ def _validate_for_new_subject(registry: SubjectRegistry, subject: str, candidate
     if candidate.kind is None:
         return
     try:
-        registry.verdict(subject, candidate.text, candidate.kind, candidate.uses or ())
+        registry.test_compatibility(subject, candidate.text, candidate.kind, candidate.uses or ())
         is_validated = not registry.is_apicurio
     except Absent:
         is_validated = False

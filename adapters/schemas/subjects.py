@@ -29,6 +29,7 @@ from ktui.adapters.records.decoding.registry_client import (
 from ktui.adapters.routes.route import Route
 from ktui.adapters.schemas.protobuf_fields import readable
 from ktui.adapters.schemas.rules import NO_RULE
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 T = TypeVar("T")
@@ -82,6 +83,7 @@ class SchemaReference:
     version: int
 
 
+@method_aliases(laid_out="formatted_text")
 @frozen
 class Version:
     """One registered version of a subject. `kind` is AVRO, JSON or PROTOBUF, and `text` is the schema as registered."""
@@ -98,7 +100,7 @@ class Version:
     """
 
     @property
-    def laid_out(self) -> str:
+    def formatted_text(self) -> str:
         """Return the schema formatted for display. JSON is indented, and its numbers keep their exact digits."""
         if self.kind != PROTOBUF:
             with contextlib.suppress(ValueError, RecursionError):
@@ -167,6 +169,19 @@ def possible_topics(subject: str) -> tuple[str, ...]:
     return tuple("-".join(parts[:end]) for end in range(1, len(parts)))
 
 
+@method_aliases(
+    beside_rule="other_config_keys",
+    general_rule="global_compatibility",
+    number_of="version_with_id",
+    numbers="version_numbers",
+    own_rule="subject_compatibility",
+    places="locate_schema",
+    referring="referenced_by",
+    resets_rules="can_reset_compatibility",
+    rule="effective_compatibility",
+    set_rule="set_compatibility",
+    verdict="test_compatibility",
+)
 class SubjectRegistry:
     """A blocking client for a Schema Registry's subjects, versions and compatibility levels.
 
@@ -189,7 +204,9 @@ class SubjectRegistry:
 
     def names(self) -> tuple[str, ...]:
         """Return the names of all subjects, sorted."""
-        return tuple(sorted(map(str, _require_list(self._client.ask("the list of subjects", "/subjects")))))
+        return tuple(
+            sorted(map(str, _require_list(self._client.request("the list of subjects", "/subjects"))))
+        )
 
     def subject(self, name: str, general_rule: str | None = None) -> SchemaSubject:
         """Fetch a subject's version numbers, compatibility level and latest version.
@@ -198,23 +215,25 @@ class SubjectRegistry:
         `general_rule`.
         """
         newest = self.version(name)
-        numbers = (1,) if newest.number == 1 else self.numbers(name)
+        numbers = (1,) if newest.number == 1 else self.version_numbers(name)
         try:
-            rule = self.rule(name, general_rule)
+            rule = self.effective_compatibility(name, general_rule)
         except Declined:
             rule = None
         return SchemaSubject(name, numbers, rule, newest)
 
-    def numbers(self, name: str, *, with_deleted: bool = False) -> tuple[int, ...]:
+    def version_numbers(self, name: str, *, with_deleted: bool = False) -> tuple[int, ...]:
         """Return the subject's version numbers in ascending order. There may be gaps."""
         query = _INCLUDE_DELETED if with_deleted else ()
-        found = _require_list(self._client.ask(f"subject {name}", f"{_subject_path(name)}/versions", query))
+        found = _require_list(
+            self._client.request(f"subject {name}", f"{_subject_path(name)}/versions", query)
+        )
         return tuple(sorted(number for number in found if isinstance(number, int)))
 
     def version(self, name: str, number: int | None = None) -> Version:
         """Fetch a version of a subject, or the latest version if `number` is None."""
         description = f"subject {name}" if number is None else f"version {number} of {name}"
-        response = self._client.ask_object(
+        response = self._client.request_object(
             description, f"{_subject_path(name)}/versions/{number or 'latest'}"
         )
         try:
@@ -232,54 +251,60 @@ class SubjectRegistry:
         except (LookupError, TypeError, ValueError):
             raise Failed("the registry's response contains no schema") from None
 
-    def rule(self, name: str, general_rule: str | None = None) -> str:
+    def effective_compatibility(self, name: str, general_rule: str | None = None) -> str:
         """Return the subject's own compatibility level, or the global level if it has none."""
         own = self._fetch_subject_level(name, (("defaultToGlobal", "true"),))
-        return own or general_rule or self.general_rule()
+        return own or general_rule or self.global_compatibility()
 
-    def own_rule(self, name: str) -> str | None:
+    def subject_compatibility(self, name: str) -> str | None:
         """Return the compatibility level set on the subject, or None if it inherits the global level."""
         return self._fetch_subject_level(name)
 
-    def general_rule(self) -> str:
+    def global_compatibility(self) -> str:
         """Return the registry's global compatibility level."""
         return self._fetch_level("/config") or NO_RULE
 
-    def set_rule(self, name: str | None, rule: str | None) -> None:
+    def set_compatibility(self, name: str | None, rule: str | None) -> None:
         """Set a subject's compatibility level, or the global level if `name` is None. A `rule` of None clears
         the level.
         """
         path = "/config" if name is None else f"/config/{quote(name, safe='')}"
         if rule is None and not self.is_apicurio:
-            if name is not None and self.beside_rule(name):
-                self._client.ask("the compatibility level", path, sent={"compatibility": None}, method="PUT")
+            if name is not None and self.other_config_keys(name):
+                self._client.request(
+                    "the compatibility level", path, sent={"compatibility": None}, method="PUT"
+                )
             else:
-                self._client.ask("the compatibility level", path, method="DELETE")
+                self._client.request("the compatibility level", path, method="DELETE")
         else:
-            self._client.ask(
+            self._client.request(
                 "the compatibility level", path, sent={"compatibility": rule or NO_RULE}, method="PUT"
             )
 
-    def beside_rule(self, name: str) -> tuple[str, ...]:
+    def other_config_keys(self, name: str) -> tuple[str, ...]:
         """Return the subject's config keys other than the compatibility level. Deleting the config removes them too."""
         try:
-            response = self._client.ask_object("the compatibility level", f"/config/{quote(name, safe='')}")
+            response = self._client.request_object(
+                "the compatibility level", f"/config/{quote(name, safe='')}"
+            )
         except Absent:
             return ()
         return tuple(
             sorted(key for key, value in response.items() if key not in _LEVEL_KEYS and value is not None)
         )
 
-    def resets_rules(self) -> bool:
+    def can_reset_compatibility(self) -> bool:
         """Return whether the registry can clear a subject's compatibility level while keeping its other config."""
         try:
-            version = self._client.ask_object("the registry's version", "/v1/metadata/version").get("version")
+            version = self._client.request_object("the registry's version", "/v1/metadata/version").get(
+                "version"
+            )
         except (Absent, Declined):
             return False
         release = re.match(r"\d+", str(version))
         return release is not None and int(release[0]) >= _MIN_RELEASE_FOR_LEVEL_RESET
 
-    def verdict(
+    def test_compatibility(
         self,
         name: str,
         text: str,
@@ -296,7 +321,7 @@ class SubjectRegistry:
         """
         path = f"/compatibility{_subject_path(name)}/versions/{number or 'latest'}"
         description = f"subject {name}" if number is None else str(SubjectVersion(name, number))
-        response = self._client.ask_object(
+        response = self._client.request_object(
             description, path, (("verbose", "true"),), _schema_request_body(text, kind, uses, beside)
         )
         if not isinstance(response.get("is_compatible"), bool):
@@ -318,20 +343,20 @@ class SubjectRegistry:
         """
         try:
             body = _schema_request_body(text, kind, uses, beside)
-            response = self._client.ask_object("this schema", _subject_path(name), sent=body)
+            response = self._client.request_object("this schema", _subject_path(name), sent=body)
         except Absent:
             return None
         return int(response.get("version", 0)) or None
 
     def register(self, name: str, text: str, kind: str, uses: Sequence[SchemaReference] = ()) -> int | None:
         """Register a schema under a subject and return its ID, or None if the registry does not report it."""
-        response = self._client.ask(
+        response = self._client.request(
             "a reference", f"{_subject_path(name)}/versions", sent=_schema_request_body(text, kind, uses)
         )
         found = response.get("id") if isinstance(response, dict) else None
         return found if isinstance(found, int) else None
 
-    def number_of(self, name: str, schema: int) -> int | None:
+    def version_with_id(self, name: str, schema: int) -> int | None:
         """Return the subject's latest version number with this schema ID, or None if there is none or it is not
         reported.
         """
@@ -348,20 +373,22 @@ class SubjectRegistry:
         `for_good` deletes permanently, which only works after a soft delete.
         """
         path = _subject_path(name) if number is None else f"{_subject_path(name)}/versions/{number}"
-        deleted = self._client.ask(f"subject {name}", path, _PERMANENT if for_good else (), method="DELETE")
+        deleted = self._client.request(
+            f"subject {name}", path, _PERMANENT if for_good else (), method="DELETE"
+        )
         return tuple(item for item in deleted if isinstance(item, int)) if isinstance(deleted, list) else ()
 
-    def referring(self, version: SubjectVersion) -> tuple[SubjectVersion, ...]:
+    def referenced_by(self, version: SubjectVersion) -> tuple[SubjectVersion, ...]:
         """Return the versions that reference this one. Raises `NoSuchPath` before Confluent 5.5."""
         path = f"{_subject_path(version.subject)}/versions/{version.number}/referencedby"
-        ids = _require_list(self._client.ask(str(version), path))
+        ids = _require_list(self._client.request(str(version), path))
         context = _CONTEXT.match(version.subject)
         scope = "" if context is None else context[0]
         return tuple(
             sorted({referrer for schema_id in ids for referrer in self._versions_by_id(schema_id, scope)})
         )
 
-    def places(self, schema: SchemaId, topic: str) -> tuple[SubjectVersion, ...]:
+    def locate_schema(self, schema: SchemaId, topic: str) -> tuple[SubjectVersion, ...]:
         """Return the subject versions that have this schema ID.
 
         If the registry does not support that lookup, the topic's key and value subjects are searched instead.
@@ -371,7 +398,7 @@ class SubjectRegistry:
             with contextlib.suppress(NoSuchPath):
                 return self._versions_in_topic_context(schema, topic, names)
         kind = "guids" if isinstance(schema, UUID) else "ids"
-        response = self._client.ask_object(f"schema {schema}", f"/schemas/{kind}/{schema}")
+        response = self._client.request_object(f"schema {schema}", f"/schemas/{kind}/{schema}")
         text, references = str(response.get("schema")), _parse_references(response)
         found = (
             (name, self.find(name, text, str(response.get("schemaType") or "AVRO"), references))
@@ -398,7 +425,9 @@ class SubjectRegistry:
         `scope` is a subject or a context such as `:.eu:`, because each context has its own IDs.
         """
         query = (("subject", scope),) if scope else ()
-        found = _require_list(self._client.ask(f"schema {schema}", f"/schemas/ids/{schema}/versions", query))
+        found = _require_list(
+            self._client.request(f"schema {schema}", f"/schemas/ids/{schema}/versions", query)
+        )
         entries = (entry for entry in found if isinstance(entry, dict))
         return tuple(
             SubjectVersion(str(entry.get("subject")), int(entry.get("version", 0))) for entry in entries
@@ -414,7 +443,7 @@ class SubjectRegistry:
 
     def _fetch_level(self, path: str, query: Query = ()) -> str | None:
         """Fetch the compatibility level from a config endpoint, or return None if the response has none."""
-        response = self._client.ask_object("the compatibility level", path, query)
+        response = self._client.request_object("the compatibility level", path, query)
         found = response.get("compatibilityLevel") or response.get("compatibility")
         return None if found is None else str(found)
 

@@ -11,15 +11,17 @@ from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.partitions import Column, column, count, raw_column, with_leaders_and_isr
 from ktui.adapters.cluster.replica_sets import number_of, replicas_of
 from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.aliases import method_aliases
 
 
+@method_aliases(put_on="apply_to", take="add")
 class Told:
     """A collection of the topic states that different brokers reported, for intersecting their ISRs."""
 
     def __init__(self) -> None:
         self._states: Final[dict[str, list[TopicState]]] = {}
 
-    def take(self, changed: Iterable[TopicState]) -> None:
+    def add(self, changed: Iterable[TopicState]) -> None:
         """Record the topics for which a broker's metadata differs from that of the previous broker."""
         for state in changed:
             self._states.setdefault(state.name, []).append(state)
@@ -29,7 +31,7 @@ class Told:
         """Return the names of the topics that any broker returned."""
         return self._states.keys()
 
-    def put_on(self, topics: TopicMap) -> TopicMap:
+    def apply_to(self, topics: TopicMap) -> TopicMap:
         """Return the topics with each ISR reduced to the replicas that all brokers report, plus any new topics."""
         return topics.updated(_updated_topics(topics, self._states))
 

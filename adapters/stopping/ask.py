@@ -26,6 +26,7 @@ from ktui.adapters.stopping.majority import CONTROLLERS_UNSEEN
 from ktui.adapters.stopping.model import Judgement, Role, Unseen, Verdict
 from ktui.adapters.stopping.preconditions import unverified
 from ktui.adapters.stopping.probes import Probes
+from ktui.aliases import method_aliases
 
 LOOK_AGAIN_S: Final = 2.5
 """The delay between two checks. It is longer than a controller may be silent and still count as caught up."""
@@ -38,6 +39,7 @@ QUORUM_S: Final = 3.0
 _MIGRATION_HINT: Final = "the cluster is migrating to KRaft; pass -z and --bootstrap-controller"
 
 
+@method_aliases(look="check")
 class StopCheck:
     """A repeatable check of whether some nodes are safe to stop, based on fresh responses from all brokers."""
 
@@ -69,7 +71,7 @@ class StopCheck:
         """The wall-clock time of the last check. That clock keeps running while the machine sleeps."""
         self._gaps: Gaps | None = None
 
-    async def look(self) -> Judgement:
+    async def check(self) -> Judgement:
         """Check the cluster and return the verdicts, confirmed against the previous check.
 
         It checks twice if there is no recent successful check. Raises NoResponseError if no broker responds.
@@ -120,7 +122,7 @@ class StopCheck:
                 try:
                     raw = await client.on_broker(ApiKey.METADATA, broker, all_topics, is_large=True)
                     async with decoder_lock:
-                        consensus.take((await in_steps(decoder.whole(raw))).changed)
+                        consensus.add((await in_steps(decoder.decode_all(raw))).changed)
                 except AdapterError:
                     return False
             return True
@@ -132,7 +134,7 @@ class StopCheck:
         )
         if not answering:
             raise NoResponseError("no broker is responding")
-        topics = await asyncio.to_thread(consensus.put_on, snapshot.topics)
+        topics = await asyncio.to_thread(consensus.apply_to, snapshot.topics)
         return replace(snapshot, topics=topics), answering, consensus.names
 
     async def _with_quorum(self, snapshot: ClusterSnapshot) -> tuple[ClusterSnapshot, str | None]:
@@ -180,7 +182,7 @@ def doubted(before: Judgement, now: Judgement) -> Judgement:
     """Combine two consecutive checks, so that a node may stop only if both of them allow it."""
 
     def worse(verdict: Verdict) -> Verdict:
-        previous = before.of(verdict.id)
+        previous = before.verdict_for(verdict.id)
         if previous is None or (previous.is_away and not verdict.is_away):
             return unconfirmed(verdict)
         return previous if verdict.may_stop and not previous.may_stop else verdict

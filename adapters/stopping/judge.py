@@ -60,7 +60,7 @@ def _assess_running_nodes(
     up = frozenset(broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP)
     responding = up if answering is None else up.intersection(answering)
     survey = Survey(stop_of, responding, margin)
-    survey.look_at(snapshot.topics)
+    survey.scan(snapshot.topics)
     harms, has_lists = survey.reasons(), survey.has_replica_lists
     cluster_checks = check_cluster(snapshot, controllers, responding, evidence)
     for node, stop in stop_of.items():
@@ -74,7 +74,7 @@ def _assess_running_nodes(
         is_voter = node in controllers.voters and controllers.leader is not None
         if is_voter:
             checked.add(Precondition.QUORUM)
-            if controllers.general is None and (lost := controllers.without(stop)) is not None:
+            if controllers.general is None and (lost := controllers.majority_loss(stop)) is not None:
                 node_harms.append(lost)
         avoidable = (reason for reason, is_unavoidable in node_harms if not is_unavoidable)
         yield Verdict(
@@ -86,7 +86,7 @@ def _assess_running_nodes(
             survey.one_from_refusing[node],
             survey.one_from_offline[node],
             is_active=node == _active_controller_id(snapshot, controllers),
-            controllers_left=controllers.left_without(stop) if is_voter else None,
+            controllers_left=controllers.voter_counts_without(stop) if is_voter else None,
             checked=frozenset((*checks, *checked)),
         )
 

@@ -7,6 +7,7 @@ from typing import Final
 
 from ktui.adapters.cluster.replica_sets import replicas_of
 from ktui.adapters.stopping.model import ReasonKind
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _NO_BROKERS: Final = frozenset[int]()
@@ -34,6 +35,7 @@ class After:
     is_one_from_offline: bool = False
 
 
+@method_aliases(without="after_stopping")
 @frozen
 class Copies:
     """A partition's replicas and ISR as broker IDs, with its min ISR."""
@@ -44,7 +46,7 @@ class Copies:
     needed: int | None
     """The min ISR, or None if it is unknown."""
 
-    def without(self, stopped: frozenset[int], margin: int) -> After:
+    def after_stopping(self, stopped: frozenset[int], margin: int) -> After:
         """Return the partition's condition after stopping these running brokers, each of which holds a replica."""
         remaining_isr, others = self.in_sync - stopped, self.replicas - stopped
         harm = self._find_harm(stopped, remaining_isr, others, margin)
@@ -137,5 +139,7 @@ class Losses(dict[tuple[int, int], Outcome]):
             needed = min(needed, len(replicas))
         for stop in {self._stop_of[broker] for broker in replicas if broker in self._stop_of}:
             stopped = stop & replicas
-            after = Copies(replicas, isr & (self._answering | stopped), needed).without(stopped, self._margin)
+            after = Copies(replicas, isr & (self._answering | stopped), needed).after_stopping(
+                stopped, self._margin
+            )
             yield from ((broker, after) for broker in stopped)

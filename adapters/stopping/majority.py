@@ -8,6 +8,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot, Mode, QuorumReplica
 from ktui.adapters.cluster.problems.controllers import majority, surely_gone
 from ktui.adapters.cluster.problems.quorum_lag import has_log
 from ktui.adapters.stopping.model import Reason, ReasonKind, Unseen
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 FRESH_S: Final = 2.0
@@ -15,6 +16,7 @@ FRESH_S: Final = 2.0
 CONTROLLERS_UNSEEN: Final = Reason(ReasonKind.UNKNOWN, unseen=Unseen.CONTROLLERS)
 
 
+@method_aliases(left_without="voter_counts_without", without="majority_loss")
 @frozen
 class Controllers:
     """The voters of a KRaft quorum and their health. It has no voters in other cluster modes."""
@@ -36,11 +38,11 @@ class Controllers:
             return node in self.silent or (self.general is None and node not in self.able)
         return self.are_all_known
 
-    def left_without(self, stopped: frozenset[int]) -> tuple[int, int]:
+    def voter_counts_without(self, stopped: frozenset[int]) -> tuple[int, int]:
         """Return the number of caught-up voters that remain without these nodes, and the total number of voters."""
         return len(self.able - stopped), len(self.voters)
 
-    def without(self, stopped: frozenset[int]) -> tuple[Reason, bool] | None:
+    def majority_loss(self, stopped: frozenset[int]) -> tuple[Reason, bool] | None:
         """Return the reason and whether it is unavoidable if stopping these nodes loses the majority, or else None."""
         is_alone = len(stopped) == 1
         stopped &= self.voters

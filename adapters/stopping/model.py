@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from enum import StrEnum
 from typing import Final
 
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 
@@ -234,6 +235,7 @@ class Verdict:
         )
 
 
+@method_aliases(of="verdict_for")
 @frozen
 class Judgement:
     """The stop verdicts for a set of nodes, with brokers before controllers and each sorted by ID."""
@@ -257,7 +259,7 @@ class Judgement:
         """Return the overall answer for all nodes."""
         return _answer_for_blocks(self.blocks)
 
-    def of(self, node: int) -> Verdict | None:
+    def verdict_for(self, node: int) -> Verdict | None:
         """Return the verdict for a node, or None if it was not assessed."""
         return next((verdict for verdict in self.verdicts if verdict.id == node), None)
 

@@ -10,6 +10,7 @@ from dataclasses import field, replace
 from enum import StrEnum
 from typing import Final
 
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 SETTLED_S: Final = 10.0
@@ -59,6 +60,7 @@ class Node:
     """Whether the node does not respond to ktui although the cluster still considers it up."""
 
 
+@method_aliases(after="advance", left_s="remaining_s")
 @frozen
 class Turn:
     """The progress of one node through a rolling restart."""
@@ -73,14 +75,14 @@ class Turn:
     before_silence: Turn | None = None
     """The node's progress before it stopped responding. Silence alone does not count as a restart."""
 
-    def left_s(self, now: float) -> float | None:
+    def remaining_s(self, now: float) -> float | None:
         """Estimate the seconds until all replicas are in sync at the current rate, or return None if unknown."""
         caught_up = self.behind_then - self.node.behind
         if self.back_at is None or caught_up <= 0 or now <= self.back_at:
             return None
         return self.node.behind * (now - self.back_at) / caught_up
 
-    def after(self, node: Node, now: float, began_at: float, *, is_next: bool) -> Turn:
+    def advance(self, node: Node, now: float, began_at: float, *, is_next: bool) -> Turn:
         """Return the node's progress after a new observation, in a rolling restart that began at `began_at`."""
         if self.stage is Stage.LEFT_OUT:
             return replace(self, node=node)
@@ -90,7 +92,7 @@ class Turn:
                 away, node=node, before_silence=away.before_silence if node.is_only_silent else None
             )
         if self.before_silence is not None:
-            return self.before_silence.after(node, now, began_at, is_next=False)
+            return self.before_silence.advance(node, now, began_at, is_next=False)
         # A state change after the rolling restart began means that the node restarted between two observations.
         is_back = node.since != self.node.since and (node.since or 0.0) > began_at
         # The next controller has restarted if it lost leadership, however briefly. Any other one only lost an
@@ -128,6 +130,7 @@ class Advice(StrEnum):
     DONE = "done"
 
 
+@method_aliases(after="advance", at="in_stages", holds="should_hold", turned="toggle_excluded")
 @frozen
 class Round:
     """The immutable state of a rolling restart: each node's progress, and any new problems in the cluster."""
@@ -143,10 +146,10 @@ class Round:
     asked_about: int | None = None
     """The node that the user wants to stop. It goes first, unless it is the active controller."""
 
-    def after(self, nodes: Iterable[Node], wrong: Collection[str], now: float) -> Round:
+    def advance(self, nodes: Iterable[Node], wrong: Collection[str], now: float) -> Round:
         """Return the state after a new observation. `wrong` holds the keys of the problems that no restart explains."""
         if self.known is None:
-            return replace(self, known=frozenset(wrong), began_at=now).after(nodes, wrong, now)
+            return replace(self, known=frozenset(wrong), began_at=now).advance(nodes, wrong, now)
         # Controllers are not reported during an election, so keep their previous state.
         turns = {id: turn for id, turn in self.turns.items() if turn.node.is_controller}
         next_turn = self.next
@@ -156,20 +159,23 @@ class Round:
         known = self.known if is_hidden else self.known & frozenset(wrong)
         updated = replace(self, turns=turns, troubles=frozenset(wrong) - known, known=known, is_over=False)
         if self.is_over and any(map(_is_restarted_broker, updated.waits_for)):
-            requeued = {turn.node.id: Turn(turn.node, Stage.TO_GO, now) for turn in updated.at(Stage.DONE)}
+            requeued = {
+                turn.node.id: Turn(turn.node, Stage.TO_GO, now) for turn in updated.in_stages(Stage.DONE)
+            }
             return replace(updated, turns=turns | requeued)
         return replace(
-            updated, is_over=not updated.at(Stage.TO_GO) and (self.is_over or updated.advice is Advice.DONE)
+            updated,
+            is_over=not updated.in_stages(Stage.TO_GO) and (self.is_over or updated.advice is Advice.DONE),
         )
 
     def _advance_node(self, node: Node, now: float, next_turn: Turn | None) -> Turn:
         """Return a node's updated progress, or its initial progress if the node is new."""
         before = self.turns.get(node.id)
         if before is not None:
-            return before.after(node, now, self.began_at, is_next=before is next_turn)
+            return before.advance(node, now, self.began_at, is_next=before is next_turn)
         return Turn(node, Stage.TO_GO, now) if node.is_up else Turn(node, Stage.AWAY, node.since)
 
-    def turned(self, id: int, now: float) -> Round:
+    def toggle_excluded(self, id: int, now: float) -> Round:
         """Return the state with the node excluded from the rolling restart, or queued again if it was excluded."""
         turn = self.turns[id]
         stage = Stage.LEFT_OUT
@@ -177,7 +183,7 @@ class Round:
             stage = Stage.TO_GO if turn.node.is_up else Stage.AWAY
         return replace(self, turns={**self.turns, id: Turn(turn.node, stage, now)}, is_over=False)
 
-    def at(self, *stages: Stage) -> tuple[Turn, ...]:
+    def in_stages(self, *stages: Stage) -> tuple[Turn, ...]:
         """Return the progress of the nodes that are in any of these stages, in restart order."""
         return tuple(turn for turn in self.in_order if turn.stage in stages)
 
@@ -192,19 +198,19 @@ class Round:
     @property
     def waits_for(self) -> tuple[Turn, ...]:
         """Return the progress of the nodes that are down or still recovering."""
-        return self.at(*_IN_PROGRESS_STAGES)
+        return self.in_stages(*_IN_PROGRESS_STAGES)
 
     @property
     def next(self) -> Turn | None:
         """Return the first pending node that is safe to stop, or else the first pending node, or None if none
         is left.
         """
-        pending = self.at(Stage.TO_GO)
+        pending = self.in_stages(Stage.TO_GO)
         candidates = [turn for turn in pending if not turn.node.is_active] or pending
         candidates = sorted(candidates, key=lambda turn: turn.node.id != self.asked_about)
         return next((turn for turn in candidates if turn.node.may_stop), next(iter(candidates), None))
 
-    def holds(self, nodes: Collection[int]) -> bool:
+    def should_hold(self, nodes: Collection[int]) -> bool:
         """Return whether the rolling restart requires these nodes to wait, regardless of their own verdicts.
 
         Some of them may be down already, which is not a reason to wait.

@@ -12,6 +12,7 @@ from ktui.adapters.cluster.partitions import Column, joined_columns
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
 from ktui.adapters.stopping.losses import NO_REPLICA_LIST, Harm, Losses, Outcome
 from ktui.adapters.stopping.model import Reason, ReasonKind, Unseen
+from ktui.aliases import method_aliases
 
 _MOVING: Final = Harm(ReasonKind.MOVING)
 _SEVERITY_ORDER: Final = {kind: rank for rank, kind in enumerate(ReasonKind)}
@@ -19,6 +20,7 @@ Places: TypeAlias = Sequence[tuple[str, tuple[int, ...]]]
 """Topic names with partition indexes, as in `Reason.by_topic`, except that a topic may occur more than once."""
 
 
+@method_aliases(look_at="scan")
 class Survey:
     """An accumulator of the harm that stopping each assessed broker would do to the cluster's partitions."""
 
@@ -36,7 +38,7 @@ class Survey:
         """The number of partitions that would be at min ISR, by stopped broker."""
         self.one_from_offline: Final[Counter[int]] = Counter()
 
-    def look_at(self, topics: TopicMap) -> None:
+    def scan(self, topics: TopicMap) -> None:
         """Evaluate all partitions of the topics that are not being deleted. Call this only once."""
         for chunk in topics.chunks:
             by_settings: dict[TopicSettings, list[Topic]] = {}

@@ -51,7 +51,7 @@ def nodes_of(
     silent = frozenset(_unresponsive_brokers(judgement))
 
     def may_stop(id: int) -> bool | None:
-        verdict = None if judgement is None else judgement.of(id)
+        verdict = None if judgement is None else judgement.verdict_for(id)
         return None if verdict is None else verdict.may_stop
 
     for broker in snapshot.brokers:

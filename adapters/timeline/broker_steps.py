@@ -9,11 +9,13 @@ from typing import TypeAlias
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import Broker, BrokerState
 from ktui.adapters.timeline.kinds import Kind
+from ktui.aliases import method_aliases
 
 BrokerStep: TypeAlias = tuple[Kind, int, BrokerState, str | None]
 """The event kind, the broker ID, the broker's new state, and optional detail text."""
 
 
+@method_aliases(follow="update", knows="has_seen")
 @dataclass(slots=True)
 class BrokersTold:
     """A detector that compares each broker list with the previous one."""
@@ -24,7 +26,7 @@ class BrokersTold:
     """The latest epoch of every broker that has ever registered."""
     _seen: set[int] = field(default_factory=set)
 
-    def follow(self, source: SourceName, brokers: Mapping[int, Broker]) -> list[BrokerStep]:
+    def update(self, source: SourceName, brokers: Mapping[int, Broker]) -> list[BrokerStep]:
         """Store a new broker list and return the changes since the previous list. The first list yields none."""
         before, self._brokers = self._brokers, brokers
         self._seen.update(brokers)
@@ -43,7 +45,7 @@ class BrokersTold:
         self._epochs.update((b.id, b.epoch) for b in brokers.values() if b.epoch is not None)
         return steps
 
-    def knows(self, broker: int) -> bool:
+    def has_seen(self, broker: int) -> bool:
         """Return whether this ID belongs to a current or former broker."""
         return broker in self._seen
 

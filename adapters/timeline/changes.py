@@ -13,6 +13,7 @@ from ktui.adapters.cluster.events import Stamp
 from ktui.adapters.cluster.replica_sets import replicas_of
 from ktui.adapters.timeline.entries import Cause, Entry, Value, moment_of
 from ktui.adapters.timeline.kinds import KINDS, NUMBER_OF, OF_ISR, OF_LEADERS, OF_MOVES, Kind
+from ktui.aliases import method_aliases
 
 NOTHING: Final = -1
 """The column value for a missing broker ID, count or epoch."""
@@ -21,6 +22,7 @@ _NAME_BYTES: Final = 8
 _BLOCK_BYTES: Final = 900
 
 
+@method_aliases(names_topic="has_topic", rows_of="rows_for_topic")
 @dataclass(frozen=True, eq=False)
 class Changes:
     """An immutable, columnar block of topic and partition changes that were seen together and share a cause."""
@@ -77,13 +79,13 @@ class Changes:
             cause=self.cause,
         )
 
-    def names_topic(self, name: str) -> bool:
+    def has_topic(self, name: str) -> bool:
         """Return whether any row concerns this topic."""
         return name in self._topic_set
 
-    def rows_of(self, name: str) -> list[int]:
+    def rows_for_topic(self, name: str) -> list[int]:
         """Return the indexes of the rows that concern a topic."""
-        if not self.names_topic(name):
+        if not self.has_topic(name):
             return []
         wanted = {number for number, known in enumerate(self.topics) if known == name}
         return [row for row, number in enumerate(self.topic) if number in wanted]
@@ -107,6 +109,7 @@ Row: TypeAlias = tuple[int, int, int, int, int, int]
 """The kind number, topic name index, partition, and the before, after and extra values."""
 
 
+@method_aliases(packed="build")
 class ChangeRows:
     """A builder that collects change rows and packs them into columns.
 
@@ -125,7 +128,7 @@ class ChangeRows:
             names.append(topic)
         self.values += (NUMBER_OF[kind], len(names) - 1, partition, before, after, extra)
 
-    def packed(self, stamp: Stamp) -> Changes:
+    def build(self, stamp: Stamp) -> Changes:
         """Pack the collected rows into a columnar block."""
         values = array("i", self.values)
         kind, topic, partition, before, after, extra = (values[index::6] for index in range(6))

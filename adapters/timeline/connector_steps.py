@@ -12,6 +12,7 @@ from ktui.adapters.connectors.model import BETWEEN, FAILED, Connector
 from ktui.adapters.timeline.entries import Entry
 from ktui.adapters.timeline.incidents import Incidents
 from ktui.adapters.timeline.kinds import Kind
+from ktui.aliases import method_aliases
 
 ITSELF: Final = -1
 """The task ID that stands for the connector itself."""
@@ -32,6 +33,7 @@ class ConnectorStep(NamedTuple):
     """Whether the connector has no failures left."""
 
 
+@method_aliases(follow="update")
 @dataclass(slots=True)
 class ConnectorsTold:
     """A detector that compares the failed connectors and tasks with those of the previous poll.
@@ -43,7 +45,7 @@ class ConnectorsTold:
     _clusters: frozenset[str] = frozenset()
     """The Connect clusters seen so far. The first response from a new cluster only sets its baseline."""
 
-    def follow(self, connectors: Iterable[Connector]) -> Iterator[ConnectorStep]:
+    def update(self, connectors: Iterable[Connector]) -> Iterator[ConnectorStep]:
         """Yield the failures and recoveries since the previous poll. The first poll yields none."""
         previous, seen = self._failed, {connector.key: connector for connector in connectors}
         current = {
@@ -70,7 +72,11 @@ def _failure_causes(connector: Connector, was: Causes) -> Causes:
 
     A restarting task may fail again immediately, so its previous failure counts until it is running.
     """
-    own = (connector.state, connector.trace) if connector.loss is None else (FAILED, connector.loss)
+    own = (
+        (connector.state, connector.trace)
+        if connector.lost_worker_message is None
+        else (FAILED, connector.lost_worker_message)
+    )
     states = {ITSELF: own}
     states.update((task.id, (task.state, task.trace)) for task in connector.tasks)
     return {
@@ -109,6 +115,7 @@ def _sorted_task_ids(task_ids: Iterable[int]) -> tuple[int, ...]:
     return () if ITSELF in ordered else ordered
 
 
+@method_aliases(take="update")
 @dataclass(slots=True)
 class ConnectorStories:
     """A tracker that groups connectors that fail together into one incident, until all of them have recovered."""
@@ -117,9 +124,9 @@ class ConnectorStories:
     _groups: dict[str, str] = field(default_factory=dict)
     """The incident group of each failed connector."""
 
-    def take(self, book: Incidents, stamp: Stamp, connectors: Iterable[Connector]) -> None:
+    def update(self, book: Incidents, stamp: Stamp, connectors: Iterable[Connector]) -> None:
         """Add the connector failures and recoveries since the previous poll to the incident tracker `book`."""
-        for step in self._detector.follow(connectors):
+        for step in self._detector.update(connectors):
             kind = Kind.CONNECTOR_FAILED if step.state == FAILED else Kind.CONNECTOR_RECOVERED
             entry = Entry(
                 kind, stamp, after=step.state, detail=step.cause, connector=step.connector, tasks=step.tasks
@@ -130,7 +137,7 @@ class ConnectorStories:
             if step.is_over and group not in self._groups.values():
                 book.close(entry, group)
             elif book.is_open(group):
-                book.go_on(entry, group)
+                book.append_to_open(entry, group)
             elif kind is Kind.CONNECTOR_FAILED:
                 book.open(entry, group)
             else:

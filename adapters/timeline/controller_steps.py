@@ -8,11 +8,13 @@ from typing import TypeAlias
 
 from ktui.adapters.cluster.model import Controller
 from ktui.adapters.timeline.kinds import Kind
+from ktui.aliases import method_aliases
 
 ControllerStep: TypeAlias = tuple[Kind, int | None, int | None, str | None]
 """The event kind, the previous and new controller IDs, and optional detail text."""
 
 
+@method_aliases(doubt="allow_epoch_reset", follow="update")
 @dataclass(slots=True)
 class ControllerTold:
     """A detector that compares each reported controller with the previous one."""
@@ -22,11 +24,11 @@ class ControllerTold:
     _allows_epoch_reset: bool = False
     """Whether the next controller may belong to a recreated cluster, whose epochs restart from 1."""
 
-    def doubt(self) -> None:
+    def allow_epoch_reset(self) -> None:
         """Accept a lower epoch from the next controller, because the cluster was unreachable or has been replaced."""
         self._allows_epoch_reset = True
 
-    def follow(self, controller: Controller | None, *, is_absent: bool) -> Iterator[ControllerStep]:
+    def update(self, controller: Controller | None, *, is_absent: bool) -> Iterator[ControllerStep]:
         """Yield the controller and quorum events since the previous report. Reports with an outdated epoch are
         ignored.
 
@@ -39,7 +41,7 @@ class ControllerTold:
                 self._is_lost = True
                 yield (Kind.QUORUM_LOST, previous.id, None, None)
             elif not is_absent:
-                self.doubt()
+                self.allow_epoch_reset()
             return
         if previous is not None and _has_older_epoch(controller, previous):
             if not self._allows_epoch_reset:

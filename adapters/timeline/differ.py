@@ -17,6 +17,7 @@ from ktui.adapters.timeline.elections import Elections
 from ktui.adapters.timeline.kinds import NUMBER_OF, Kind
 from ktui.adapters.timeline.moves import Moves
 from ktui.adapters.timeline.steps import NO_TIES, PossibleCauses, Step, is_outside, isr_steps, leader_steps
+from ktui.aliases import method_aliases
 
 Sink: TypeAlias = tuple[Callable[[Row], None], int, int, int]
 """The destination of a change row: the function that appends it, the kind number, and the before and after values."""
@@ -41,7 +42,7 @@ class _RowSinkCache(dict[tuple[int, int, bool], tuple[Sink, ...]]):
         before, after, is_moving = key
         sinks = self[key] = tuple(
             (
-                self._rows_for(causes.while_moving() if is_moving else causes).values.extend,
+                self._rows_for(causes.with_reassignment() if is_moving else causes).values.extend,
                 NUMBER_OF[kind],
                 was,
                 now,
@@ -51,6 +52,7 @@ class _RowSinkCache(dict[tuple[int, int, bool], tuple[Sink, ...]]):
         return sinks
 
 
+@method_aliases(packed="build", take="add_topic")
 class Differ:
     """A collector of the topic and partition changes of one event, grouped by their possible causes."""
 
@@ -84,7 +86,7 @@ class Differ:
         self.gone_moving: dict[str, int] = {}
         """For each deleted or recreated topic, the number of its partitions that were being reassigned."""
 
-    def take(self, pair: Pair) -> None:
+    def add_topic(self, pair: Pair) -> None:
         """Record the changes between the old and new state of one topic."""
         old, new, rows = pair
         if old is None and new is not None:
@@ -108,9 +110,9 @@ class Differ:
         if gone.moving:
             self.gone_moving[gone.name] = len(gone.moving)
 
-    def packed(self) -> list[tuple[PossibleCauses, Changes]]:
+    def build(self) -> list[tuple[PossibleCauses, Changes]]:
         """Return the collected changes as one block for each set of possible causes."""
-        return [(causes, rows.packed(self._stamp)) for causes, rows in self._rows.items()]
+        return [(causes, rows.build(self._stamp)) for causes, rows in self._rows.items()]
 
     def _add_row(
         self, causes: PossibleCauses, kind: Kind, topic: Topic, index: int, before: int, after: int
@@ -133,7 +135,7 @@ class Differ:
         if old.table is not new.table:
             self._compare_tables(old, new, rows, moving)
         if moving and old.moving != new.moving:
-            for step in self._moves.steps(old, new):
+            for step in self._moves.transitions(old, new):
                 self._add_row(
                     PossibleCauses(is_moving=True), step.kind, new, step.index, step.before, step.after
                 )

@@ -7,6 +7,7 @@ from typing import Protocol, TypeAlias
 
 from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.timeline.kinds import Kind
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 Value: TypeAlias = int | str | tuple[int, ...] | None
@@ -22,6 +23,7 @@ class Cause:
     broker: int | None
 
 
+@method_aliases(names_topic="has_topic")
 @frozen
 class Entry:
     """One change in a cluster. Times are in seconds since the epoch."""
@@ -79,11 +81,12 @@ class Entry:
         """Return the entry's topic as a tuple, which is empty if it has none."""
         return () if self.topic is None else (self.topic,)
 
-    def names_topic(self, name: str) -> bool:
+    def has_topic(self, name: str) -> bool:
         """Return whether the entry concerns this topic."""
         return self.topic == name
 
 
+@method_aliases(names_topic="has_topic")
 class Part(Protocol):
     """One or more timeline entries that were seen together. `Entry` and `Changes` implement it."""
 
@@ -122,7 +125,7 @@ class Part(Protocol):
     def entry(self, index: int) -> Entry:
         """Return the entry at an index."""
 
-    def names_topic(self, name: str) -> bool:
+    def has_topic(self, name: str) -> bool:
         """Return whether any entry concerns this topic."""
 
 

@@ -75,7 +75,7 @@ class TimelineFeed(ReducerObserver):
             return
         now = self.held.views[owner].topics
         before, pairs = steps.get(owner, (now, ()))
-        previous_owner = self.timeline.topics_told_by
+        previous_owner = self.timeline.topics_source
         is_better = previous_owner is not None and BEST_FIRST.index(owner) < BEST_FIRST.index(previous_owner)
         self.timeline.topics_changed(
             stamp, owner, before, now, pairs,
@@ -87,7 +87,7 @@ class TimelineFeed(ReducerObserver):
         """Notify the timeline that polling has read the list of reassignments."""
         view = self.held.views.get(SourceName.POLL)
         if view is not None:
-            self.timeline.moves_listed(stamp, view.topics)
+            self.timeline.reassignments_listed(stamp, view.topics)
 
     def brokers(self, stamp: Stamp, mode: Mode, *, is_fresh: bool) -> None:
         """Forward the broker list of the source that owns brokers.

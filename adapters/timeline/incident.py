@@ -9,6 +9,7 @@ from ktui.adapters.timeline.entries import Cause, Entry, Part
 from ktui.adapters.timeline.kinds import Kind
 from ktui.adapters.timeline.steps import NO_TIES, PossibleCauses
 from ktui.adapters.timeline.story import Story
+from ktui.aliases import method_aliases
 
 _INCIDENT_BYTES = 700
 
@@ -27,6 +28,7 @@ class Held:
     """Whether it is independent of the earlier entries in the incident."""
 
 
+@method_aliases(story="to_event_group", strip="drop_details")
 @dataclass(slots=True, eq=False)
 class Incident:
     """A cause and the changes that followed from it, while they are being collected.
@@ -79,7 +81,7 @@ class Incident:
         self.size -= held.part.size
         self.frozen = None
 
-    def strip(self) -> int:
+    def drop_details(self) -> int:
         """Drop all entries except the cause, the broker's return and unreported entries. Return the number dropped."""
         retained = [
             item for item in self.held if item.due is not None or item is self.head or item is self.back
@@ -101,7 +103,7 @@ class Incident:
             head = self.back
         return _as_cause(head.part) if head is not None else None
 
-    def story(self) -> Story:
+    def to_event_group(self) -> Story:
         """Return the incident as an immutable event group, which is cached until the incident changes."""
         if self.frozen is None:
             head = self.head.part.entry(0) if self.head is not None else None

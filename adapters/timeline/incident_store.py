@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from ktui.adapters.timeline.incident import Incident
 from ktui.adapters.timeline.story import Story, TimelineView
+from ktui.aliases import method_aliases
 
 
+@method_aliases(changed="put", holds="contains", view="snapshot")
 class IncidentStore:
     """A size-limited store of incidents. Its snapshot is a new object only after a change."""
 
@@ -27,11 +29,11 @@ class IncidentStore:
             self._since = at
             self._snapshot = TimelineView(since=at)
 
-    def holds(self, incident: Incident) -> bool:
+    def contains(self, incident: Incident) -> bool:
         """Return whether an incident is still in the store."""
         return incident.id in self._incidents
 
-    def changed(self, incident: Incident) -> None:
+    def put(self, incident: Incident) -> None:
         """Add an incident, or account for changes to an incident that is already stored."""
         byte_count, size = self._sizes.get(incident.id, (0, 0))
         self._bytes += incident.byte_count - byte_count
@@ -62,20 +64,20 @@ class IncidentStore:
                 break
             is_last = len(self._incidents) == 1
             if incident.is_open or is_last or any(item.due is not None for item in incident.held):
-                self._dropped += incident.strip()
+                self._dropped += incident.drop_details()
                 if incident.held:
-                    self.changed(incident)
+                    self.put(incident)
                     continue
             else:
                 self._dropped += incident.size
             self._since = max(self._since or 0.0, incident.last_at)
             self.remove(incident)
 
-    def view(self) -> TimelineView:
+    def snapshot(self) -> TimelineView:
         """Return the immutable timeline, rebuilding it only if an incident has changed."""
         if self._stale:
             for key in self._stale & self._incidents.keys():
-                self._groups[key] = self._incidents[key].story()
+                self._groups[key] = self._incidents[key].to_event_group()
             self._stale.clear()
             groups = tuple(group for group in self._groups.values() if group is not None)
             self._snapshot = TimelineView(groups, self._entry_count, self._dropped, self._since)

@@ -17,6 +17,7 @@ from ktui.adapters.timeline.incident_store import IncidentStore
 from ktui.adapters.timeline.kinds import AWAY, BACK, Kind
 from ktui.adapters.timeline.patience import HOLD_S, CauseWait
 from ktui.adapters.timeline.steps import NO_TIES, PossibleCauses
+from ktui.aliases import method_aliases
 
 ADOPT_S: Final = 10.0
 """Leader and replica changes up to this long before a broker is seen to be down are attributed to that broker."""
@@ -39,6 +40,14 @@ CONTROLLER: Final = "controller"
 UNCLEAN_ELECTIONS: Final = "unclean elections"
 
 
+@method_aliases(
+    add_to="add_with_causes",
+    broker="add_broker_event",
+    changes="add_changes",
+    end_moves="end_reassignments",
+    go_on="append_to_open",
+    heal="close_healed",
+)
 class Incidents:
     """A tracker that groups timeline entries into incidents by cause, and reports them to listeners in causal order.
 
@@ -65,7 +74,7 @@ class Incidents:
         item.part = told(item.part, self._seq + 1, incident.cause_for(item))
         self._seq += item.part.size
         incident.frozen = None
-        self.store.changed(incident)
+        self.store.put(incident)
         for listener in self.listeners:
             listener(item.part)
 
@@ -87,7 +96,7 @@ class Incidents:
     def _deadline(self, waiting: tuple[Incident, Held]) -> float:
         """Return the clock time at which a held-back batch must be reported."""
         item = waiting[1]
-        return self._cause_wait.until(item.ties, item.due or 0.0)
+        return self._cause_wait.deadline(item.ties, item.due or 0.0)
 
     def settle(self) -> None:
         """Report the batches whose deadline has passed, and trim the store to its memory limit."""
@@ -109,7 +118,7 @@ class Incidents:
             incident is None
             or joins_s <= 0
             or not _is_within(joins_s, incident.last_seen_at, at)
-            or not self.store.holds(incident)
+            or not self.store.contains(incident)
         ):
             incident = self._latest_by_group[group] = self._create_incident(group)
         item = Held(entry)
@@ -126,7 +135,7 @@ class Incidents:
     def close(self, entry: Entry, group: str) -> None:
         """Report an entry as the end of the group's open incident, or as a separate incident if none is open."""
         incident = self._latest_by_group.pop(group, None)
-        if incident is None or not incident.is_open or not self.store.holds(incident):
+        if incident is None or not incident.is_open or not self.store.contains(incident):
             self.add(entry, group)
             return
         item = Held(entry, is_own=True)
@@ -139,13 +148,13 @@ class Incidents:
         incident = self._latest_by_group.get(group)
         return incident is not None and incident.is_open
 
-    def go_on(self, entry: Entry, group: str) -> None:
+    def append_to_open(self, entry: Entry, group: str) -> None:
         """Report an independent entry as part of the group's open incident."""
         incident, item = self._latest_by_group[group], Held(entry, is_own=True)
         self._add_item(incident, item)
         self._report(incident, item)
 
-    def add_to(self, entry: Entry, ties: PossibleCauses, group: str, opened: str) -> None:
+    def add_with_causes(self, entry: Entry, ties: PossibleCauses, group: str, opened: str) -> None:
         """Add an entry to the open incident of the group `opened`, or to that of a broker that may have caused it.
 
         If neither exists, the entry starts an incident in `group`, and waits for a cause if `ties` lists any.
@@ -163,15 +172,15 @@ class Incidents:
 
     # -- brokers ----------------------------------------------------------------------------------------
 
-    def broker(self, entry: Entry, state: BrokerState) -> None:
+    def add_broker_event(self, entry: Entry, state: BrokerState) -> None:
         """Record that a broker went down or came back, and attribute recent changes to it. `state` is its new state."""
         broker, at = entry.broker, entry.stamp.seen_at
         assert broker is not None
         incident = self._brokers.get(broker)
-        if incident is None or not incident.is_away or not self.store.holds(incident):
+        if incident is None or not incident.is_away or not self.store.contains(incident):
             if incident is not None:
                 incident.is_open, incident.frozen = False, None
-                self.store.changed(incident)
+                self.store.put(incident)
             incident = self._brokers[broker] = self._create_incident(BROKER)
             incident.is_open = True
         incident.is_away = state is not BrokerState.UP
@@ -198,7 +207,7 @@ class Incidents:
         ]
         waiting = (owner for owner, _ in self._waiting if owner.group in (PARTITIONS, CONTROLLER))
         for unattributed in dict.fromkeys([*recent, *waiting]):
-            if unattributed.is_open or not self.store.holds(unattributed):
+            if unattributed.is_open or not self.store.contains(unattributed):
                 continue
             for item in list(unattributed.held):
                 is_caused = (away and broker in item.ties.away) or (back and broker in item.ties.back)
@@ -212,7 +221,7 @@ class Incidents:
                     self._add_item(incident, item)
                     adopted.add(id(item))
             if unattributed.held:
-                self.store.changed(unattributed)
+                self.store.put(unattributed)
             else:
                 self.store.remove(unattributed)
                 if self._latest_by_group.get(unattributed.group) is unattributed:
@@ -223,14 +232,14 @@ class Incidents:
                 for current, pending in self._waiting
             ]
 
-    def heal(self, shares: Mapping[int, BrokerShare]) -> None:
+    def close_healed(self, shares: Mapping[int, BrokerShare]) -> None:
         """Close the incidents whose broker is back and has all of its replicas in sync."""
         for broker, incident in self._brokers.items():
             if incident.is_open and not incident.is_away:
                 share = shares.get(broker)
                 if share is None or share.in_sync >= share.replicas:
                     incident.is_open, incident.healed_at, incident.frozen = False, incident.last_at, None
-                    self.store.changed(incident)
+                    self.store.put(incident)
 
     def end_brokers(self, brokers: Iterable[int]) -> None:
         """Close the incidents of brokers that are not expected to return."""
@@ -242,12 +251,12 @@ class Incidents:
     def _close_unhealed(self, incident: Incident) -> None:
         """Close an incident without marking it as healed."""
         incident.is_open, incident.frozen = False, None
-        if self.store.holds(incident):
-            self.store.changed(incident)
+        if self.store.contains(incident):
+            self.store.put(incident)
 
     # -- partitions -------------------------------------------------------------------------------------
 
-    def changes(self, packed: Iterable[tuple[PossibleCauses, Changes]]) -> None:
+    def add_changes(self, packed: Iterable[tuple[PossibleCauses, Changes]]) -> None:
         """Assign the change blocks of one event to incidents, according to their possible causes."""
         for causes, changes in sorted(packed, key=lambda pair: pair[0] != MOVING):
             if causes.is_unclean:
@@ -286,12 +295,12 @@ class Incidents:
                 for candidate in self._brokers.values()
                 if candidate.is_open and _restores_lost_leaders(candidate, changes)
             )
-            incident = next(filter(self.store.holds, lost_by), None)
+            incident = next(filter(self.store.contains, lost_by), None)
             must_wait = incident is None
         incident = incident or self._recent_or_new_incident(PARTITIONS, at, GAP_S)
         self._add_item(incident, item)
         if must_wait:
-            self._cause_wait.note(causes, changes.stamp.source, self._clock())
+            self._cause_wait.extend(causes, changes.stamp.source, self._clock())
             self._waiting.append((incident, item))
         else:
             self._report(incident, item)
@@ -300,7 +309,7 @@ class Incidents:
         """Return the incident of a broker in `causes.away` that is down or has only just returned, or None."""
         for broker in causes.away:
             incident = self._brokers.get(broker)
-            if incident is not None and self.store.holds(incident):
+            if incident is not None and self.store.contains(incident):
                 returned = incident.back or incident.head
                 is_fresh = returned is not None and _is_within(GRACE_S, returned.part.stamp.seen_at, at)
                 if incident.is_away or (incident.is_open and is_fresh):
@@ -311,7 +320,7 @@ class Incidents:
         """Return the incident of a broker in `causes.back` that is returning or has recently returned, or None."""
         for broker in causes.back:
             incident = self._brokers.get(broker)
-            if incident is None or not self.store.holds(incident):
+            if incident is None or not self.store.contains(incident):
                 continue
             if incident.is_open:
                 return incident
@@ -349,7 +358,7 @@ class Incidents:
         if incident.is_open and _remaining_reassignments(incident) <= 0:
             incident.is_open, incident.healed_at, incident.frozen = False, changes.at, None
 
-    def end_moves(self, gone: Mapping[str, int]) -> None:
+    def end_reassignments(self, gone: Mapping[str, int]) -> None:
         """End the reassignments of deleted topics. `gone` maps each topic to its number of reassigning partitions."""
         for name, partitions in gone.items():
             incident = self._reassignments.pop(name, None)
@@ -367,7 +376,7 @@ class Incidents:
         incident = self._latest_by_group.get(group)
         if (
             incident is None
-            or not self.store.holds(incident)
+            or not self.store.contains(incident)
             or not _is_within(gap_s, incident.last_seen_at, at)
             or not _is_within(LONGEST_S, incident.first_seen_at, at)
         ):
@@ -383,7 +392,7 @@ class Incidents:
     def _add_item(self, incident: Incident, item: Held) -> None:
         """Add a batch of entries to an incident, and update the store."""
         incident.add(item)
-        self.store.changed(incident)
+        self.store.put(incident)
 
 
 def _is_within(limit_s: float, then: float, now: float) -> bool:

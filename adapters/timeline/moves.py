@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.timeline.kinds import Kind
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 
@@ -27,6 +28,7 @@ class MoveStep:
     after: int
 
 
+@method_aliases(settled="drain_finished", steps="transitions")
 @dataclass(slots=True)
 class Moves:
     """A detector of started and finished reassignments, fed by one source at a time."""
@@ -35,7 +37,7 @@ class Moves:
     """Whether replicas and reassignments are reported separately, as with polling."""
     _pending: dict[str, dict[int, tuple[int, int]]] = field(default_factory=dict)
 
-    def steps(self, old: Topic, new: Topic) -> Iterator[MoveStep]:
+    def transitions(self, old: Topic, new: Topic) -> Iterator[MoveStep]:
         """Yield the reassignments that started or finished between two states of a topic."""
         previous, current = set(old.moving), set(new.moving)
         for index in sorted(current - previous):
@@ -55,7 +57,7 @@ class Moves:
             return None
         return None if is_moving else Kind.REASSIGNMENT_FINISHED
 
-    def settled(self, topics: TopicMap) -> Iterator[MoveStep]:
+    def drain_finished(self, topics: TopicMap) -> Iterator[MoveStep]:
         """Remove and yield the pending replica changes that are absent from the latest list of reassignments."""
         for name in list(self._pending):
             topic = topics.get(name)

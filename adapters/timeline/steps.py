@@ -7,9 +7,11 @@ from typing import Final, TypeAlias
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
 from ktui.adapters.cluster.replica_sets import number_of, replicas_of
 from ktui.adapters.timeline.kinds import Kind
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 
+@method_aliases(while_moving="with_reassignment")
 @frozen
 class PossibleCauses:
     """The possible causes of a change: the brokers it removed (`away`) or added (`back`), or a reassignment."""
@@ -21,7 +23,7 @@ class PossibleCauses:
     """Whether the change is an unclean election or results from one. No broker's departure or return explains those.
     """
 
-    def while_moving(self) -> PossibleCauses:
+    def with_reassignment(self) -> PossibleCauses:
         """Return a copy that includes a reassignment as a possible cause."""
         return PossibleCauses(self.away, self.back, is_moving=True)
 

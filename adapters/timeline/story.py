@@ -10,8 +10,10 @@ from itertools import accumulate
 
 from ktui.adapters.timeline.entries import Entry, Part, is_observed
 from ktui.adapters.timeline.kinds import Kind
+from ktui.aliases import method_aliases
 
 
+@method_aliases(names_topic="has_topic")
 @dataclass(frozen=True, eq=False)
 class Story:
     """An immutable group of timeline entries: one cause and the changes that followed from it.
@@ -62,9 +64,9 @@ class Story:
         """Return the ID of the broker that caused the group, or None."""
         return self.head.broker if self.head is not None else None
 
-    def names_topic(self, name: str) -> bool:
+    def has_topic(self, name: str) -> bool:
         """Return whether any entry concerns this topic."""
-        return any(part.names_topic(name) for part in self.parts)
+        return any(part.has_topic(name) for part in self.parts)
 
 
 @dataclass(frozen=True, eq=False)

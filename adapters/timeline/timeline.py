@@ -27,6 +27,7 @@ from ktui.adapters.timeline.kinds import Kind
 from ktui.adapters.timeline.moves import Moves, MoveStep
 from ktui.adapters.timeline.steps import NO_TIES, PossibleCauses
 from ktui.adapters.timeline.story import TimelineView
+from ktui.aliases import method_aliases
 
 LIMIT_BYTES: Final = 32 * 1024 * 1024
 BURST_S: Final = 1.0
@@ -34,6 +35,7 @@ BURST_S: Final = 1.0
 QUORUM: Final = "quorum"
 
 
+@method_aliases(forget="clear", moves_listed="reassignments_listed", topics_told_by="topics_source")
 class Timeline:
     """The history of a cluster's events, grouped by cause.
 
@@ -67,13 +69,13 @@ class Timeline:
         """Register a listener for each batch of reported entries. A cause is always reported before its effects."""
         self._incidents.listeners.append(listener)
 
-    def forget(self, since: float) -> None:
+    def clear(self, since: float) -> None:
         """Discard all events, and restart the timeline at `since` with the current state as the baseline."""
         listeners, self._incidents = self._incidents.listeners, Incidents(self._clock, self._limit_bytes)
         self._incidents.listeners = listeners
         if self.is_watching:
             self._incidents.store.begin(since)
-        self.view = self._incidents.store.view()
+        self.view = self._incidents.store.snapshot()
 
     @property
     def due(self) -> float | None:
@@ -86,7 +88,7 @@ class Timeline:
         return self._topics.source is not None
 
     @property
-    def topics_told_by(self) -> SourceName | None:
+    def topics_source(self) -> SourceName | None:
         """Return the source that last reported topics, or None before the first load."""
         return self._topics.source
 
@@ -105,15 +107,15 @@ class Timeline:
     ) -> None:
         """Record the topic and partition changes of one event, given the owning source's topics before and after it."""
         was_watching = self.is_watching
-        pairs = self._topics.follow(owner, before, after, pairs, may_take_over=may_take_over)
+        pairs = self._topics.update(owner, before, after, pairs, may_take_over=may_take_over)
         if not was_watching:
             self._incidents.store.begin(stamp.seen_at)
         if not pairs:
             return
         self._reassignments.is_noting = owner is SourceName.POLL and self._lists_reassignments
         differ = Differ(stamp, self._reassignments, unclean, self.elections)
-        for pair in self._screen.before_each(pairs):
-            differ.take(pair)
+        for pair in self._screen.iterate(pairs):
+            differ.add_topic(pair)
         self.elections.drop_topics(differ.gone)
         self.elections.record(differ.unclean)
         self._new_topics.update(differ.fresh)
@@ -122,16 +124,16 @@ class Timeline:
             self._incidents.add(
                 Entry(Kind.TOPIC_RECREATED, stamp, topic=new.name, before=ids[0], after=ids[1]), "recreated"
             )
-        self._incidents.changes(differ.packed())
-        self._incidents.end_moves(differ.gone_moving)
+        self._incidents.add_changes(differ.build())
+        self._incidents.end_reassignments(differ.gone_moving)
 
-    def moves_listed(self, stamp: Stamp, topics: TopicMap) -> None:
+    def reassignments_listed(self, stamp: Stamp, topics: TopicMap) -> None:
         """Record the reassignments that have finished, after polling has updated `topics` with those in progress."""
         self._lists_reassignments = True
-        steps = list(self._reassignments.settled(topics))
+        steps = list(self._reassignments.drain_finished(topics))
         if steps:
-            self._incidents.changes(
-                [(PossibleCauses(is_moving=True), _reassignment_rows(steps).packed(stamp))]
+            self._incidents.add_changes(
+                [(PossibleCauses(is_moving=True), _reassignment_rows(steps).build(stamp))]
             )
 
     def brokers_changed(
@@ -143,8 +145,8 @@ class Timeline:
         previous_owner = self._brokers.source
         if not is_fresh and (previous_owner is None or owner is SourceName.POLL):
             return
-        for kind, broker, state, detail in self._brokers.follow(owner, {b.id: b for b in brokers}):
-            self._incidents.broker(Entry(kind, stamp, broker=broker, detail=detail), state)
+        for kind, broker, state, detail in self._brokers.update(owner, {b.id: b for b in brokers}):
+            self._incidents.add_broker_event(Entry(kind, stamp, broker=broker, detail=detail), state)
 
     def brokers_forgotten(self, brokers: Iterable[int]) -> None:
         """Close the incidents of brokers that no longer belong to the cluster."""
@@ -152,22 +154,22 @@ class Timeline:
 
     def cluster_replaced(self, stamp: Stamp) -> None:
         """Record a gap because a different cluster is responding, and discard the previous epochs and elections."""
-        self._controller.doubt()
+        self._controller.allow_epoch_reset()
         self.elections = Elections()
         self.gap(stamp, "a different cluster is now responding at this address")
 
     def controller_changed(self, stamp: Stamp, controller: Controller | None, *, is_absent: bool) -> None:
         """Record a controller move, or the loss or recovery of the quorum, as reported by the best source."""
-        for kind, before, after, detail in self._controller.follow(controller, is_absent=is_absent):
+        for kind, before, after, detail in self._controller.update(controller, is_absent=is_absent):
             entry = Entry(kind, stamp, before=before, after=after, detail=detail)
             if kind is Kind.QUORUM_LOST:
                 self._incidents.open(entry, QUORUM)
             elif kind is Kind.QUORUM_REGAINED:
                 self._incidents.close(entry, QUORUM)
             else:
-                is_broker = before is not None and self._brokers.knows(before)
+                is_broker = before is not None and self._brokers.has_seen(before)
                 causes = PossibleCauses(away=(before,)) if is_broker and before is not None else NO_TIES
-                self._incidents.add_to(entry, causes, CONTROLLER, opened=QUORUM)
+                self._incidents.add_with_causes(entry, causes, CONTROLLER, opened=QUORUM)
 
     def config_changed(
         self, stamp: Stamp, resource_type: str, name: str, before: Mapping[str, str | None],
@@ -224,7 +226,7 @@ class Timeline:
 
     def connectors_changed(self, stamp: Stamp, connectors: Iterable[Connector]) -> None:
         """Record connector failures and recoveries, given the complete current list of connectors."""
-        self._connectors.take(self._incidents, stamp, connectors)
+        self._connectors.update(self._incidents, stamp, connectors)
 
     def source_stale(self, stamp: Stamp, reason: str | None) -> None:
         """Record that a source has become stale, or that it has resumed if `reason` is None."""
@@ -243,9 +245,9 @@ class Timeline:
 
         Call it after each batch of events, and when `due` is reached.
         """
-        self._incidents.heal(shares)
+        self._incidents.close_healed(shares)
         self._incidents.settle()
-        self.view = self._incidents.store.view()
+        self.view = self._incidents.store.snapshot()
 
 
 def _reassignment_rows(steps: Iterable[MoveStep]) -> ChangeRows:
@@ -272,6 +274,7 @@ def _format_topic_id(topic_id: bytes | None) -> str | None:
     return None if topic_id is None else urlsafe_b64encode(topic_id).rstrip(b"=").decode("ascii")
 
 
+@method_aliases(follow="update")
 @dataclass(slots=True)
 class TopicsTold:
     """A detector of topic changes that handles a change of the source that owns topics.
@@ -284,7 +287,7 @@ class TopicsTold:
     source: SourceName | None = None
     _topics: TopicMap = field(default_factory=TopicMap)
 
-    def follow(
+    def update(
         self,
         owner: SourceName,
         before: TopicMap,

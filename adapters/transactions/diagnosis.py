@@ -173,7 +173,7 @@ async def _fetch_coordinators(link: Link, topics: Collection[str]) -> tuple[_Lea
     """
     try:
         raw = await fetch_metadata(link, sorted({TRANSACTION_TOPIC, *topics}))
-        metadata = await in_steps(MetadataDecoder().named(raw))
+        metadata = await in_steps(MetadataDecoder().decode_named(raw))
     except RequestError as error:
         return error
     for name, code in metadata.topic_errors.items():

@@ -17,6 +17,8 @@ from importlib import import_module
 from math import comb
 from typing import TYPE_CHECKING, Final
 
+from ktui.aliases import method_aliases
+
 if TYPE_CHECKING:
     import regex
 
@@ -40,6 +42,7 @@ _SHARED_FLAGS: Final = re.IGNORECASE | re.MULTILINE | re.DOTALL | re.VERBOSE
 """The flags that have the same value in `re` and `regex`. Other flags are inline in the pattern."""
 
 
+@method_aliases(settle="retry_search")
 class TakesTooLong(Exception):
     """Raised when a regular expression search exceeds its time limit."""
 
@@ -51,7 +54,7 @@ class TakesTooLong(Exception):
         self.expression = expression
         self.text = text
 
-    def settle(self) -> None:
+    def retry_search(self) -> None:
         """Repeat the search with a longer time limit, and cache the result for `safe_search`.
 
         Call this on a background thread. It raises RegexTimeoutError if the search times out again.

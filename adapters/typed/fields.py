@@ -14,6 +14,7 @@ from typing import Any, Final, NamedTuple, TypeAlias
 
 from ktui.adapters.typed.moments import NotAMoment, read_moment
 from ktui.adapters.typed.sizes import size_bytes
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _SEPARATORS: Final = re.compile(r"[\s,]+")
@@ -165,6 +166,7 @@ class Field:
     """The name of a choice field, and the values of that field for which a form shows this one."""
 
 
+@method_aliases(label_of="label_for")
 @frozen
 class OneOf:
     """A group of mutually exclusive fields (`ways`). A form shows it as a choice and an input for the chosen field."""
@@ -177,7 +179,7 @@ class OneOf:
     unset: str = "none"
     """The label that a form shows for choosing none of the alternatives, if the group is optional."""
 
-    def label_of(self, value: tuple[str, Any] | None) -> str:
+    def label_for(self, value: tuple[str, Any] | None) -> str:
         """Return the label of the chosen alternative, or the `unset` label for None."""
         return self.unset if value is None else next(way.label for way in self.ways if way.name == value[0])
 

@@ -13,6 +13,7 @@ from enum import Enum
 from typing import Any, Final
 
 from ktui.adapters.typed.expressions import is_found
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 Literal = str | int | float | bool | None
@@ -46,13 +47,14 @@ PathStep = str | int | Every | Anywhere
 """One step of a path: a field name, an array index (negative from the end), or a step that selects many values."""
 
 
+@method_aliases(of="select")
 @frozen
 class FieldPath:
     """A path into a JSON value, such as `.a.b[0]`. A path without steps selects the whole value."""
 
     steps: tuple[PathStep, ...]
 
-    def of(self, value: object) -> Sequence[object]:
+    def select(self, value: object) -> Sequence[object]:
         """Return the values that the path selects. A field name applied to an array is looked up in each element."""
         found: Sequence[object] = (value,)
         for step in self.steps:
@@ -69,7 +71,7 @@ class Exists:
     def holds(self, value: object) -> bool:
         """Return whether the JSON value satisfies the condition."""
         return any(
-            item is not ABSENT and item is not None and item is not False for item in self.path.of(value)
+            item is not ABSENT and item is not None and item is not False for item in self.path.select(value)
         )
 
 
@@ -90,8 +92,8 @@ class Compare:
     def holds(self, value: object) -> bool:
         """Return whether the JSON value satisfies the condition."""
         if self.sign == "!=":
-            return not any(self._compare(found, "==") for found in self.path.of(value))
-        return any(self._compare(found, self.sign) for found in self.path.of(value))
+            return not any(self._compare(found, "==") for found in self.path.select(value))
+        return any(self._compare(found, self.sign) for found in self.path.select(value))
 
     def _compare(self, value: object, operator_symbol: str) -> bool:
         """Return the result of comparing one selected value with the literal."""
@@ -120,7 +122,7 @@ class Matches:
 
     def holds(self, value: object) -> bool:
         """Return whether the JSON value satisfies the condition."""
-        texts = (str(item) if type(item) in (int, float) else item for item in self.path.of(value))
+        texts = (str(item) if type(item) in (int, float) else item for item in self.path.select(value))
         has_match = any(isinstance(text, str) and is_found(self.pattern, text) for text in texts)
         return has_match is not self.is_opposite
 

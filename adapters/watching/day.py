@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from ktui.adapters.watching.memory import Memory
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 FILE: Final = "day"
@@ -45,6 +46,7 @@ class Stretch:
     """The summary of the worst problem at the start of the period."""
 
 
+@method_aliases(continued="with_observation")
 @frozen
 class Day:
     """The health periods of a cluster during the last day, oldest first.
@@ -59,7 +61,9 @@ class Day:
         last = self.stretches[-1] if self.stretches else None
         return last if last is not None and now - last.until <= GAP_S else None
 
-    def continued(self, now: float, state: State, key: str | None = None, summary: str | None = None) -> Day:
+    def with_observation(
+        self, now: float, state: State, key: str | None = None, summary: str | None = None
+    ) -> Day:
         """Return the history extended to `now` with the current state, without periods that ended over a day ago."""
         retained = [
             period for period in self.stretches[-MOST:] if now - DAY_S < period.until and period.since <= now
@@ -68,7 +72,7 @@ class Day:
         if last and (last.state, state) == (State.PARTLY_KNOWN, State.WELL) and now - last.since <= GAP_S:
             # The first responses, or those for a new group, were briefly missing. That is too short to count as a
             # gap.
-            return Day(tuple(retained[:-1])).continued(last.since, state).continued(now, state)
+            return Day(tuple(retained[:-1])).with_observation(last.since, state).with_observation(now, state)
         if last is not None:
             retained[-1] = replace(last, until=now)
         if last is None or (last.state, last.key) != (state, key):

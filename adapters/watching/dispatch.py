@@ -61,7 +61,7 @@ class Dispatch:
     @property
     def waiting(self) -> list[tuple[str, int]]:
         """Return the name of each receiver and the number of alerts that it has not accepted yet."""
-        loaded = [(sender.receiver.name, len(sender.owed)) for sender in self._senders.values()]
+        loaded = [(sender.receiver.name, len(sender.undelivered)) for sender in self._senders.values()]
         return [*loaded, *((setting, len(self._tracker.entries)) for setting in self.errors)]
 
     def wake(self) -> None:

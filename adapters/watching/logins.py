@@ -22,6 +22,7 @@ from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.routes.login_turns import NotLetIn, turns_at
 from ktui.adapters.watching.memory import Memory
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _PBKDF2_ITERATIONS: Final = 10_000
@@ -48,6 +49,14 @@ class Refusals:
         return inf if isinf(self.next_at) else min(max(0.0, self.next_at - now), max(WAITS_S))
 
 
+@method_aliases(
+    accepted="record_success",
+    of="failures_for",
+    reached_nobody="undo_attempt",
+    refused="record_failure",
+    tries_again="record_attempt",
+    wish="retry_now",
+)
 class RefusedLogin:
     """A persistent count of authentication failures at one server, valid while the credentials stay the same."""
 
@@ -57,42 +66,42 @@ class RefusedLogin:
         self._failures = memory.read(file, _failures_from_json)
         self._is_counted_ahead = False
 
-    def of(self, login: Secret) -> Refusals | None:
+    def failures_for(self, login: Secret) -> Refusals | None:
         """Return the failures recorded for these credentials, or None if there were none since they last succeeded."""
         failures = self._failures
         return (
             failures if failures is not None and _fingerprint(login, failures.salt) == failures.mark else None
         )
 
-    def refused(self, login: Secret, reason: str, least_s: float, now: float) -> None:
+    def record_failure(self, login: Secret, reason: str, least_s: float, now: float) -> None:
         """Record a rejection and schedule the next attempt. `least_s` is the backoff that the connections
         already apply.
         """
-        count, salt = 0 if (failures := self.of(login)) is None else failures.count, os.urandom(16)
+        count, salt = 0 if (failures := self.failures_for(login)) is None else failures.count, os.urandom(16)
         wait_s = max(least_s, _backoff_s(count))
         self._save(Refusals(count + 1, now + wait_s, reason, salt, _fingerprint(login, salt)))
 
-    def tries_again(self, login: Secret, now: float) -> None:
+    def record_attempt(self, login: Secret, now: float) -> None:
         """Save a retry of rejected credentials as a failure in advance.
 
         Otherwise, a watcher that is killed before the response arrives would not count the attempt.
         """
-        if (failures := self.of(login)) is not None:
+        if (failures := self.failures_for(login)) is not None:
             presumed = replace(failures, count=failures.count + 1, next_at=now + _backoff_s(failures.count))
             self._store.write(self._file, _failures_to_json(presumed))
             self._is_counted_ahead = True
 
-    def reached_nobody(self) -> None:
+    def undo_attempt(self) -> None:
         """Revert the failure that was saved in advance, because no server received the credentials."""
         if self._is_counted_ahead:
             self._save(self._failures)
 
-    def accepted(self) -> None:
+    def record_success(self) -> None:
         """Clear the recorded failures after authentication succeeds."""
         if self._failures is not None:
             self._save(None)
 
-    def wish(self) -> None:
+    def retry_now(self) -> None:
         """Allow one more authentication attempt immediately."""
         self._failures = self._failures and replace(self._failures, next_at=0.0)
 
@@ -102,6 +111,7 @@ class RefusedLogin:
         self._store.write(self._file, failures and _failures_to_json(failures))
 
 
+@method_aliases(follow="sync")
 class WorkerLogin:
     """A tracker that persists authentication failures at a Connect worker, so that the backoff survives a restart."""
 
@@ -110,19 +120,19 @@ class WorkerLogin:
             memory, f"login-{hashlib.sha256(address.url.encode()).hexdigest()[:12]}"
         )
         self._url, self._login, self._turns = address.url, login, turns_at(address)
-        failures = self._failure_store.of(login)
+        failures = self._failure_store.failures_for(login)
         if failures is not None and failures.count > self._turns.tries.refusals:
-            self._turns.recall(failures.count, failures.wait_s(now), NotLetIn(self._unauthorized_error))
+            self._turns.restore(failures.count, failures.wait_s(now), NotLetIn(self._unauthorized_error))
         self._count = self._turns.tries.refusals
 
-    def follow(self, now: float) -> None:
+    def sync(self, now: float) -> None:
         """Save any authentication failure or success at the worker since the last call."""
         tries = self._turns.tries
         before, self._count = self._count, tries.refusals
         if self._count > before:
-            self._failure_store.refused(self._login, HTTPStatus.UNAUTHORIZED.phrase, tries.wait_s, now)
+            self._failure_store.record_failure(self._login, HTTPStatus.UNAUTHORIZED.phrase, tries.wait_s, now)
         elif self._count < before:
-            self._failure_store.accepted()
+            self._failure_store.record_success()
 
     def _unauthorized_error(self) -> Exception:
         """Build the HTTP 401 error that stands in for a rejection from before the restart."""

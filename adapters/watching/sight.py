@@ -20,6 +20,7 @@ from ktui.adapters.problems.book import NEWEST
 from ktui.adapters.problems.limits import NO_LIMITS
 from ktui.adapters.watching.logins import RefusedLogin, WorkerLogin, ended_before_login, login_of
 from ktui.adapters.watching.memory import Memory
+from ktui.aliases import method_aliases
 
 SILENT_S: Final = 30.0
 READ_AGAIN_S: Final = 5.0
@@ -33,6 +34,7 @@ Beside = Callable[[Cluster], Coroutine[Any, Any, None]]
 """A coroutine function that runs alongside a cluster from its brokers' first response until it is cancelled."""
 
 
+@method_aliases(blindness="unavailable_reason", shut_out="access_error", wish="retry_now")
 class Sight:
     """A supervisor that connects to one watched cluster and keeps its sources running.
 
@@ -77,7 +79,7 @@ class Sight:
         return inf if heard_at is None else time.monotonic() - heard_at
 
     @property
-    def shut_out(self) -> str | None:
+    def access_error(self) -> str | None:
         """Return the reason why the watcher's own settings or credentials keep it from the cluster, or None.
 
         The cluster itself may be healthy.
@@ -92,10 +94,10 @@ class Sight:
         return str(error) if isinstance(error, WrongCluster) else None
 
     @property
-    def blindness(self) -> str | None:
+    def unavailable_reason(self) -> str | None:
         """Return the reason why there is no current cluster state, or None if the state is current."""
         cluster, state = self._cluster, self.picture
-        if (access_error := self.shut_out) is not None or cluster is None:
+        if (access_error := self.access_error) is not None or cluster is None:
             return access_error or NO_ANSWER_YET
         if NEWEST in state.problems.not_known:
             return "internal error in ktui; see the log"
@@ -106,12 +108,12 @@ class Sight:
             return failure.reason
         return f"no response for more than {SILENT_S:g} s" if self.silent_s > SILENT_S else None
 
-    def wish(self) -> None:
+    def retry_now(self) -> None:
         """Reload the settings and retry authentication immediately."""
-        self._auth_failures.wish()
+        self._auth_failures.retry_now()
         self._retry_requested.set()
         if self._cluster is not None:
-            self._cluster.wish()
+            self._cluster.retry_now()
 
     async def run(self) -> None:
         """Connect to the cluster and keep retrying after configuration and authentication errors, until cancelled."""
@@ -137,11 +139,11 @@ class Sight:
         if isinstance(cluster, Exception):
             raise cluster
         self.limits = cluster.target.limits
-        failures = self._auth_failures.of(_cluster_credentials(cluster))
+        failures = self._auth_failures.failures_for(_cluster_credentials(cluster))
         if failures is None or not failures.wait_s(time.time()):
-            self._auth_failures.tries_again(_cluster_credentials(cluster), time.time())
+            self._auth_failures.record_attempt(_cluster_credentials(cluster), time.time())
             await self._run_cluster(cluster)
-            failures = self._auth_failures.of(_cluster_credentials(cluster))
+            failures = self._auth_failures.failures_for(_cluster_credentials(cluster))
         wait_s = 0.0 if failures is None else failures.wait_s(time.time())
         self._last_access_error = None if failures is None else _with_retry_hint(failures.reason, wait_s)
         starts_program = any(
@@ -174,10 +176,10 @@ class Sight:
                         tasks.create_task(self._companion(cluster))
                     wait_s = self._track_authentication(cluster, wait_s)
                     for worker in workers:
-                        worker.follow(time.time())
+                        worker.sync(time.time())
                 sources.cancel()
         finally:
-            self._last_access_error, self._cluster = self.shut_out, None
+            self._last_access_error, self._cluster = self.access_error, None
             await cluster.close()
 
     def _track_authentication(self, cluster: Cluster, before_s: float) -> float:
@@ -187,13 +189,13 @@ class Sight:
         """
         wait_s, error = cluster.login_wait_s(), cluster.poll.last_error()
         if wait_s > before_s:
-            self._auth_failures.refused(
+            self._auth_failures.record_failure(
                 _cluster_credentials(cluster), str(error or "authentication failed"), wait_s, time.time()
             )
         elif not wait_s and error is None and cluster.poll.state.brokers:
-            self._auth_failures.accepted()
+            self._auth_failures.record_success()
         elif ended_before_login(error):
-            self._auth_failures.reached_nobody()
+            self._auth_failures.undo_attempt()
         return wait_s
 
 

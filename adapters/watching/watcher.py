@@ -33,6 +33,7 @@ from ktui.adapters.watching.health import Health
 from ktui.adapters.watching.memory import Memory
 from ktui.adapters.watching.recording import Recording
 from ktui.adapters.watching.sight import Sight
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 BEAT_S: Final = 1.0
@@ -60,6 +61,7 @@ class Orders:
     """The loaders of additional receivers, whose addresses are read while the watcher runs."""
 
 
+@method_aliases(beat="tick")
 class Watcher:
     """A monitor for one cluster that raises alerts, exports metrics and keeps a health history.
 
@@ -70,7 +72,9 @@ class Watcher:
         self.orders = orders
         self._store = store = Memory(orders.name)
         self.lock = store.claim()
-        self._tracker = store.read(ALERTS, partial(AlertBook.of, orders.name)) or AlertBook(orders.name)
+        self._tracker = store.read(ALERTS, partial(AlertBook.from_document, orders.name)) or AlertBook(
+            orders.name
+        )
         self._tracker.replay(store.read_journal(RECEIPTS, receipt_of))
         self._limits = NO_LIMITS
         self._history = store.read(day.FILE, day.day_of) or Day()
@@ -105,7 +109,7 @@ class Watcher:
             tasks.create_task(self.dispatch.run())
             while True:
                 await asyncio.sleep(BEAT_S)
-                self.beat(time.time())
+                self.tick(time.time())
 
     async def _run_companion_tasks(self, cluster: Cluster) -> None:
         """Run the metrics exporter, group activity tracking and the optional recording for a connected cluster."""
@@ -119,9 +123,9 @@ class Watcher:
                     supervise_watch("recording", partial(recording.run, cluster), cluster.pictures)
                 )
 
-    def beat(self, now: float) -> None:
+    def tick(self, now: float) -> None:
         """Evaluate the latest cluster state once, and update the alerts, health history and health metrics."""
-        picture, unavailable_reason = self.sight.picture, self.sight.blindness
+        picture, unavailable_reason = self.sight.picture, self.sight.unavailable_reason
         if unavailable_reason is not None:
             self._unavailable_at = time.monotonic()
         watched_s, sightings = (
@@ -135,8 +139,8 @@ class Watcher:
                 kind, subject, picture, watched_s, hidden
             )
 
-        changed_alerts = [*self._resolve_ignored(now), *self._tracker.take(sightings, is_recovered, now)]
-        self._tracker.forget_told(self.dispatch.receiver_ids, now)
+        changed_alerts = [*self._resolve_ignored(now), *self._tracker.update(sightings, is_recovered, now)]
+        self._tracker.prune_delivered(self.dispatch.receiver_ids, now)
         self._save_alerts()
         for alert in changed_alerts:
             self.orders.on_alert(alert)
@@ -157,7 +161,7 @@ class Watcher:
         """Yield the conditions to alert on: the cluster's problems, and any gaps in the watcher's view of it."""
         if self._cached_sightings[0] is not picture.problems:
             self._cached_sightings = picture.problems, list(causes.sightings(picture, self.orders.annotate))
-        has_access_error = self.sight.shut_out is not None
+        has_access_error = self.sight.access_error is not None
         yield from () if has_access_error else self._cached_sightings[1]
         if unavailable_reason is None:
             gaps = list(causes.partly_blind(picture))
@@ -187,14 +191,14 @@ class Watcher:
         does.
         """
         problems: list[Sighting | Alert] = [problem for problem in sightings if not problem.is_explained]
-        problems += self._tracker.unhealed
+        problems += self._tracker.active_alerts
         relevant = (problem for problem in problems if is_blind or problem.kind != BLIND)
         worst = min(relevant, key=lambda problem: problem.severity is not Severity.RED, default=None)
         has_gap = any(problem.kind == BLIND for problem in sightings) or self._has_gap_without_alert()
         quiet_state = State.PARTLY_KNOWN if has_gap else State.WELL
         state = State.BLIND if is_blind else quiet_state if worst is None else State(worst.severity)
         details = () if worst is None else (worst.key, worst.annotations.get("summary"))
-        self._history = self._history.continued(now, state, *details)
+        self._history = self._history.with_observation(now, state, *details)
         if self._history.stretches[-1].since == now or not 0 <= now - self._history_saved_at < day.WRITTEN_S:
             self._history_saved_at = now
             self._store.write(day.FILE, self._history.document())
@@ -211,7 +215,7 @@ class Watcher:
         self._health = Health(
             is_up,
             now - self.sight.silent_s if is_up else self._health.looked_at,
-            () if self.sight.shut_out else picture.problems.problems,
+            () if self.sight.access_error else picture.problems.problems,
             (*picture.problems.not_known, *(self._exporter.not_known if self._exporter else ())),
             sum(entry.alert.ends_at is None for entry in self._tracker.entries),
             self.dispatch.waiting,

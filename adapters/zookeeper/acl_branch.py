@@ -45,11 +45,11 @@ class AclBranch(Branch):
             ]
         return [f"{directory}/{name}" for directory in directories for name in await names(directory)]
 
-    def held(self) -> Iterable[str]:
+    def known_paths(self) -> Iterable[str]:
         """Return the paths of the ACL znodes that are remembered."""
         return self._acls_by_path
 
-    def take(self, path: str, node: ZNode) -> list[ClusterEvent]:
+    def update(self, path: str, node: ZNode) -> list[ClusterEvent]:
         """Store the ACLs in a znode, and return an event for any that were added or removed."""
         resource = _parse_resource(path)
         if resource is None:

@@ -8,11 +8,13 @@ from typing import ClassVar, TypeAlias
 
 from ktui.adapters.cluster.events import ClusterEvent
 from ktui.adapters.zookeeper.connection.wire import ZNode
+from ktui.aliases import method_aliases
 
 Names: TypeAlias = Callable[[str], Awaitable[Iterable[str]]]
 """A function that lists the children of a znode, and returns nothing if the znode does not exist."""
 
 
+@method_aliases(held="known_paths", take="update")
 class Branch(ABC):
     """A part of the ZooKeeper tree that remembers its znodes and turns their changes into cluster events."""
 
@@ -32,11 +34,11 @@ class Branch(ABC):
         """Return the paths of all znodes to read, found by listing children with `names`."""
 
     @abstractmethod
-    def held(self) -> Iterable[str]:
+    def known_paths(self) -> Iterable[str]:
         """Return the paths of the znodes that this branch remembers."""
 
     @abstractmethod
-    def take(self, path: str, node: ZNode) -> list[ClusterEvent]:
+    def update(self, path: str, node: ZNode) -> list[ClusterEvent]:
         """Store a znode that was just read, and return events for its changes.
 
         Raises UnreadableNode if its data is invalid.

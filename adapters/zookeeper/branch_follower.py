@@ -70,7 +70,7 @@ class BranchFollower:
                 raise
             except AdapterError as error:
                 reason = str(error)
-            self._report.fault(self._branch.what, reason)
+            self._report.set_fault(self._branch.what, reason)
             try:
                 async with asyncio.timeout(None if self._has_tree_watch else FORGOTTEN_S):
                     await self._wake.wait()
@@ -105,7 +105,7 @@ class BranchFollower:
                 return ()
 
         paths = dict.fromkeys(await self._branch.paths(list_children))
-        gone = [path for path in self._branch.held() if path not in paths]
+        gone = [path for path in self._branch.known_paths() if path not in paths]
         all_paths = [*paths, *gone]
         for start in range(0, len(all_paths), AT_ONCE):
             started_at = time.monotonic()
@@ -128,12 +128,12 @@ class BranchFollower:
             self._hidden[path.rpartition("/")[0]] = None
             return
         try:
-            events = self._branch.take(path, node)
+            events = self._branch.update(path, node)
         except UnreadableNode as error:
             self._unreadable[path] = str(error)
             return
         if events and self._has_read:
-            self._report.tell(*events)
+            self._report.emit(*events)
 
     def _failure_reason(self) -> str | None:
         """Return a message about hidden or unreadable znodes, or None if there are none."""

@@ -58,7 +58,7 @@ async def look_up(
         async with asyncio.timeout(timeout_s):
             return await _read_cluster_with_retry(session, ensemble, security_protocol)
     except TimeoutError:
-        raise session.failure or session.under_way() from None
+        raise session.failure or session.timeout_error() from None
     except AuthorizationError as error:
         raise ZooKeeperFailed(str(ensemble), ConnectStep.PERMISSION, str(error)) from error
     finally:

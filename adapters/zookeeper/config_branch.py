@@ -46,11 +46,11 @@ class ConfigBranch(Branch):
             found += [f"{CONFIG}/{directory}/{name}" for name in await names(f"{CONFIG}/{directory}")]
         return found
 
-    def held(self) -> Iterable[str]:
+    def known_paths(self) -> Iterable[str]:
         """Return the paths of the config znodes that are remembered."""
         return self._overrides
 
-    def take(self, path: str, node: ZNode) -> list[ClusterEvent]:
+    def update(self, path: str, node: ZNode) -> list[ClusterEvent]:
         """Store the overrides in a config znode, and return an event for any that changed."""
         resource = _parse_resource(path)
         if resource is None:

@@ -6,6 +6,7 @@ import time
 
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp
 from ktui.adapters.cluster.source import Sink
+from ktui.aliases import method_aliases
 
 WHERE = "zookeeper"
 
@@ -15,6 +16,7 @@ def stamp(happened_at: float | None = None, position: int | None = None) -> Stam
     return Stamp(SourceName.ZOOKEEPER, time.time(), happened_at, position)
 
 
+@method_aliases(fault="set_fault", tell="emit")
 class SourceReport:
     """A wrapper around the event sink that tracks open faults and reports a fault only when it changes."""
 
@@ -22,11 +24,11 @@ class SourceReport:
         self._sink = sink
         self._reasons: dict[str, str] = {}
 
-    def tell(self, *events: ClusterEvent) -> None:
+    def emit(self, *events: ClusterEvent) -> None:
         """Send events to the sink."""
         self._sink(events)
 
-    def fault(self, what: str, reason: str | None, *, blocks: bool = False) -> None:
+    def set_fault(self, what: str, reason: str | None, *, blocks: bool = False) -> None:
         """Set the reason why the part `what` cannot be read, or clear its fault if `reason` is None."""
         if self._reasons.get(what) == reason:
             return

@@ -30,11 +30,11 @@ class FeatureBranch(Branch):
         """Return the only path of this branch, `/feature`."""
         return [FEATURE]
 
-    def held(self) -> Iterable[str]:
+    def known_paths(self) -> Iterable[str]:
         """Return the only path of this branch, which is always remembered."""
         return (FEATURE,)
 
-    def take(self, path: str, node: ZNode) -> list[ClusterEvent]:
+    def update(self, path: str, node: ZNode) -> list[ClusterEvent]:
         """Store the feature levels, and return an event for any that changed. A removed feature has level 0."""
         before, after = self._levels, dict[str, int]()
         if node.error != NO_NODE:

@@ -29,6 +29,7 @@ from ktui.adapters.zookeeper.decode import (
 )
 from ktui.adapters.zookeeper.fault_report import SourceReport, listed, stamp
 from ktui.adapters.zookeeper.registered_brokers import BrokerNode, broker_of
+from ktui.aliases import method_aliases
 
 SAFETY_S: Final = 5.0
 """The interval between full reads. A broker that leaves and returns between two reads fires no new watch."""
@@ -42,6 +43,7 @@ Reader: TypeAlias = Callable[[ZkSession], Awaitable[str | None]]
 """A function that reads and reports one part of the cluster. It returns a failure reason, or None on success."""
 
 
+@method_aliases(have_been_read="wait_until_current")
 class MembersFollower:
     """A follower that reports changes to the brokers, the controller and the cluster's identity.
 
@@ -78,7 +80,7 @@ class MembersFollower:
         """Schedule an immediate read of the brokers, the controller and the cluster ID."""
         self._wake.set()
 
-    async def have_been_read(self) -> None:
+    async def wait_until_current(self) -> None:
         """Wait briefly until all changes signalled by watches have been read and reported."""
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(FIRST_S):
@@ -113,7 +115,7 @@ class MembersFollower:
             raise
         except AdapterError as error:
             reason = str(error)
-        self._report.fault(fault_name, reason)
+        self._report.set_fault(fault_name, reason)
 
     # -- brokers ----------------------------------------------------------------------------------------
 
@@ -137,7 +139,7 @@ class MembersFollower:
             except UnreadableNode as error:
                 unreadable[str(broker)] = str(error)
                 current[broker] = previous.get(broker) or BrokerNode(broker, (), None, None, node.czxid)
-        self._report.fault("broker nodes", listed(unreadable, "broker nodes"))
+        self._report.set_fault("broker nodes", listed(unreadable, "broker nodes"))
         self._update_brokers(current)
         return None
 
@@ -146,7 +148,7 @@ class MembersFollower:
         previous, self._nodes = self._nodes, current
         if current == previous:
             return
-        self._report.tell(
+        self._report.emit(
             BrokersChanged(_broker_change_stamp(previous or {}, current), self._registered_brokers())
         )
         self._report_controller()
@@ -204,7 +206,7 @@ class MembersFollower:
             event.reason,
         ):
             self._last_controller_event = event
-            self._report.tell(event)
+            self._report.emit(event)
 
     def _controller_endpoint(self, node: ControllerNode) -> str | None:
         """Return the controller's "host:port", or None if it is not a registered broker with a listener."""
@@ -225,7 +227,7 @@ class MembersFollower:
         if identity != self._identity and (node is not None or self._nodes):
             self._identity = identity
             cluster_id, _, progress = identity
-            self._report.tell(ClusterIdentified(stamp(), cluster_id, mode, migration=progress))
+            self._report.emit(ClusterIdentified(stamp(), cluster_id, mode, migration=progress))
         return None
 
     def _record_migration_offset(self, offset: int, written_at: float | None) -> None:
@@ -271,7 +273,7 @@ class MembersFollower:
             "a KRaft controller has taken over and no broker is registered in ZooKeeper, so ZooKeeper's data "
             "may be out of date"
         )
-        self._report.fault("authority", reason if self._has_left_zookeeper() else None, blocks=True)
+        self._report.set_fault("authority", reason if self._has_left_zookeeper() else None, blocks=True)
 
 
 def _decode_registration(broker: int, node: ZNode) -> BrokerNode:

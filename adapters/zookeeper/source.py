@@ -28,6 +28,7 @@ from ktui.adapters.zookeeper.fault_report import SourceReport, stamp
 from ktui.adapters.zookeeper.feature_branch import FeatureBranch
 from ktui.adapters.zookeeper.members_follower import MembersFollower
 from ktui.adapters.zookeeper.topics.topics_follower import TopicsFollower
+from ktui.aliases import method_aliases
 
 CONNECTION: Final = NO_ZOOKEEPER[0]
 VALUES: Final = "values"
@@ -69,6 +70,7 @@ class _ConnectionGate:
             task.cancel()
 
 
+@method_aliases(look_at="set_visible_topics", tell_all="report_all")
 class ZooKeeperSource:
     """A `Source` that reads cluster state from ZooKeeper. It survives dead servers, lost sessions and denied reads."""
 
@@ -114,7 +116,7 @@ class ZooKeeperSource:
             self._report, self._protocol, self._hurry_topics, lambda: self._mark_part_loaded("members")
         )
         topics = TopicsFollower(
-            self._report, self._period_s, lambda: self._mark_part_loaded("topics"), members.have_been_read
+            self._report, self._period_s, lambda: self._mark_part_loaded("topics"), members.wait_until_current
         )
         topics.looked, self._topics = self._visible_topics, topics
         branches = (ConfigBranch(), AclBranch(), FeatureBranch())
@@ -126,7 +128,7 @@ class ZooKeeperSource:
             await asyncio.sleep(AGAIN_S)
         raise NoResponseError("some ZooKeeper updates were lost, so all metadata is being reloaded")
 
-    def look_at(self, topics: Collection[str]) -> None:
+    def set_visible_topics(self, topics: Collection[str]) -> None:
         """Set the topics that are read every period, however long a read of all topics takes."""
         self._visible_topics = tuple(topics)
         if self._topics is not None:
@@ -137,7 +139,7 @@ class ZooKeeperSource:
         for follower in self._followers:
             follower.refresh()
 
-    def tell_all(self) -> None:
+    def report_all(self) -> None:
         """Report the whole cluster state again by ending `run`.
 
         Followers remember what they have reported, so they must be replaced.
@@ -254,7 +256,7 @@ class ZooKeeperSource:
             if isinstance(error, NoResponseError):
                 await asyncio.sleep(LOOK_S)
             elif isinstance(error, AdapterError) and self._report is not None:
-                self._report.fault("answers", str(error))
+                self._report.set_fault("answers", str(error))
                 await asyncio.sleep(AGAIN_S)
             elif error is not None:
                 raise error
@@ -311,10 +313,10 @@ class ZooKeeperSource:
             return
         if self._session is not None:
             self._update_faults(self._session)
-        self._report.fault("answers", None)
+        self._report.set_fault("answers", None)
         if self._was_lost:
             self._was_lost = False
-            self._report.tell(Gap(stamp(), "the ZooKeeper session expired, and all metadata was reloaded"))
+            self._report.emit(Gap(stamp(), "the ZooKeeper session expired, and all metadata was reloaded"))
 
     def _update_faults(self, session: ZkSession) -> None:
         """Update the connection and stale-data faults. Both are blocking: they mark all data from this source
@@ -322,10 +324,10 @@ class ZooKeeperSource:
         """
         if self._report is not None:
             connection_reason = self._connection_failure_reason(session)
-            self._report.fault(
+            self._report.set_fault(
                 VALUES, None if connection_reason else self._untrusted_data_reason(), blocks=True
             )
-            self._report.fault(CONNECTION, connection_reason, blocks=True)
+            self._report.set_fault(CONNECTION, connection_reason, blocks=True)
 
     def _connection_failure_reason(self, session: ZkSession) -> str | None:
         """Return why the session is disconnected or unresponsive, or None if no failure is known."""
@@ -337,7 +339,7 @@ class ZooKeeperSource:
         if self._has_read:
             return f"{ZOOKEEPER_IS_SILENT}its data is stale" + (f" ({failure})" if failure else "")
         if failure is None and is_silent:
-            return str(session.under_way())
+            return str(session.timeout_error())
         return failure
 
     def _untrusted_data_reason(self) -> str | None:

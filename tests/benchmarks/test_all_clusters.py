@@ -153,7 +153,7 @@ def answers_ms(known: KnownClusters, names: list[str]) -> dict[str, float]:
     One after the other: all at once they wait for each other, as they share their servers.
     """
     for name in known.by_name.keys() - set(names):
-        known.by_name[name].ask_again(with_login=False)
+        known.by_name[name].refresh(with_login=False)
     took: dict[str, float] = {}
     for name in names:
         feed, began = known.by_name[name].feed, time.monotonic()
@@ -176,11 +176,11 @@ def test_one_hung_and_one_dead_delay_no_other(
     known, names = KnownClusters(alone), list(alone.profiles)
     rounds: tuple[list[dict[str, float]], ...] = ([], [])
     try:
-        known.follow(alone)
+        known.apply_config(alone)
         time.sleep(20)
         for _ in range(ROUNDS):
             for config, taken in zip((alone, beside), rounds, strict=True):
-                known.follow(config)
+                known.apply_config(config)
                 time.sleep(0.5)
                 taken.append(answers_ms(known, names))
     finally:

@@ -57,9 +57,9 @@ def test_dead_connections_leave_nothing(report: Report, tmp_path: Path) -> None:
         with Terminal(ktui("-b", sandbox.bootstrap_servers)) as terminal:
             terminal.wait_for("● OK")
             for number in range(1, KILLED + 1):
-                sandbox.fault(Fault.KILL, "broker-3")
+                sandbox.inject_fault(Fault.KILL, "broker-3")
                 wait_until(lambda: len(client.brokers()) == 2, SERVER_PATIENCE_S, "it is gone")
-                sandbox.fault(Fault.RESTART, "broker-3")
+                sandbox.inject_fault(Fault.RESTART, "broker-3")
                 wait_until(lambda: len(client.brokers()) == 3, SERVER_PATIENCE_S, "it is back")
                 if number % (KILLED // 3) == 0:
                     held_mb.append(resident_mb(terminal.pid))

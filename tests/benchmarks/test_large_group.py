@@ -63,7 +63,7 @@ async def test_a_large_group_in_sight(
     await asyncio.sleep(0)
     pieces.longest_s = 0.0  # The first look counts too.
     watching = asyncio.create_task(watch.run())
-    watch.look_at(Wanted(has_list=True, groups=frozenset({NAME})))
+    watch.set_interest(Wanted(has_list=True, groups=frozenset({NAME})))
     async with asyncio.timeout(30 * GROUPS_S):
         while NAME not in watch.view.details or watch.view.details[NAME].lag is None:  # noqa: ASYNC110
             await asyncio.sleep(0.1)

@@ -68,7 +68,7 @@ def decoded(log: bytes) -> MetadataImage:
     """As a follower loads it."""
     image = MetadataImage()
     for batch in batches(log):
-        at_once(image.loading(batch))
+        at_once(image.load_batch(batch))
     at_once(image.state.topics.finish())
     return image
 

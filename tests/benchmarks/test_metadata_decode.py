@@ -94,7 +94,7 @@ def cpu_ms(work: Callable[[], object], rounds: int = ROUNDS) -> float:
 
 def decode(decoder: MetadataDecoder, data: bytes) -> tuple[WholeMetadata, float]:
     """The answer and the longest step in CPU seconds."""
-    steps, longest = decoder.whole(RawMetadata(12, data)), 0.0
+    steps, longest = decoder.decode_all(RawMetadata(12, data)), 0.0
     while True:
         start = time.thread_time()
         try:

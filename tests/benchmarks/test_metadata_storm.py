@@ -57,10 +57,10 @@ def test_a_storm_is_applied_within_a_second(
     image, reducer, watch = MetadataImage(defaults=SETTINGS), Reducer(), Watch()
     for data in state:
         for batch in batches(data):
-            at_once(image.loading(batch))
+            at_once(image.load_batch(batch))
     loaded = watch.lap()
     del state
-    whole = at_once(image.whole(STAMP))
+    whole = at_once(image.full_state_events(STAMP))
     told = watch.lap()
     reducer.apply([ClusterIdentified(STAMP, "id", Mode.KRAFT), *whole])
     assert reducer.snapshot.shares[DEAD].in_sync == changes
@@ -74,7 +74,7 @@ def test_a_storm_is_applied_within_a_second(
     for data in storm:
         for batch in batches(data):
             with kept(batch.count):
-                events = image.take(batch, seen_at=2.0)
+                events = image.apply_batch(batch, seen_at=2.0)
             applied.append(watch.lap())
             with kept(batch.count):
                 reducer.apply(events)

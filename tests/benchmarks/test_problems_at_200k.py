@@ -49,8 +49,8 @@ class Watched:
         room, self._told = state(brokers=made.BROKERS)
         self.topics = TopicsPoller(room, lambda fresh, gone, short: None)
         self.judging_s = 0.0
-        self._look: Callable[..., Any] = self.pictures.problems.look
-        self.pictures.problems.look = self._timed  # type: ignore[method-assign]
+        self._look: Callable[..., Any] = self.pictures.problems.check
+        self.pictures.problems.check = self._timed  # type: ignore[method-assign]
 
     def _timed(self, *seen: Any, now: float) -> Any:
         began = time.thread_time()
@@ -63,7 +63,7 @@ class Watched:
         """What an answer about all topics tells."""
         self._told.clear()
         self.topics._prefetched = asyncio.create_task(asyncio.sleep(0, raw))
-        await self.topics.ask()
+        await self.topics.poll()
         return list(self._told)
 
     async def until(self, fact: Callable[[ClusterPicture], bool]) -> None:

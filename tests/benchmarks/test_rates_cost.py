@@ -149,7 +149,7 @@ async def test_cost_at_the_defaults(
     quiet, step = IdleTopicsPoller(rates), LongestStep(pool)
     gc.collect()
     gc.freeze()
-    tasks = [asyncio.create_task(question.keep_asking()) for question in (rates, quiet)]
+    tasks = [asyncio.create_task(question.run()) for question in (rates, quiet)]
     await asyncio.sleep(warm_s)
     wall, cpu, own, moved, asked = (
         time.monotonic(),

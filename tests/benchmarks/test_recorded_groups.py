@@ -39,7 +39,7 @@ def test_an_hour_of_a_hundred_thousand_partitions_of_groups(tmp_path: Path, repo
         picture = ClusterPicture(groups=replace(view, details=dict(details)))
         began = time.process_time()
         studio.recorder.picture(picture)
-        studio.recorder.beat(SourceHealth(0.1))
+        studio.recorder.tick(SourceHealth(0.1))
         wrote_s += time.process_time() - began
         studio.now += 1
     studio.recorder.close()

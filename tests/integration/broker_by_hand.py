@@ -39,7 +39,7 @@ def by_hand(
     inside: Sequence[str] = (),
 ) -> Iterator[None]:
     """The sandbox's own one stands still meanwhile, and has to be started again afterwards. `inside`: see `running`."""
-    cluster.fault(Fault.STOP, f"broker-{broker}")
+    cluster.inject_fault(Fault.STOP, f"broker-{broker}")
     at = cluster.status()
     runtime = Runtime(
         find_java(),
@@ -63,7 +63,7 @@ def cut_off(cluster: Sandbox, broker: int, folder: Path) -> Iterator[ExitStack]:
             if node.port != own:
                 way = Forwarder(f"{HOST}:{node.port}", port=_listening_in(network, node.port))
                 (to_controllers if node.role is Role.CONTROLLER else doors).enter_context(way)
-        cluster.fault(Fault.STOP, f"broker-{broker}")
+        cluster.inject_fault(Fault.STOP, f"broker-{broker}")
         network.door(own, "forward", str(own))
         with by_hand(cluster, broker, inside=network.inside):
             yield to_controllers

@@ -228,7 +228,7 @@ def restart_brokers(cluster: Sandbox) -> None:
     """All at once."""
     for node in cluster.status().nodes:
         if node.name.startswith("broker"):
-            cluster.fault(Fault.KILL, node.name)
+            cluster.inject_fault(Fault.KILL, node.name)
     _wait_until_in_sync(cluster)
 
 

@@ -231,7 +231,7 @@ async def told_by_all(operator: Operator, name: str, old_id: bytes | None) -> No
     """Until no broker tells of the topic of before: one that lags behind answers for it."""
     async with asyncio.timeout(WITHIN_S):
         while any(  # noqa: ASYNC110 - brokers are told by their controller, not by us
-            seen is None or seen.id == old_id for seen in await operator.admin.views(name)
+            seen is None or seen.id == old_id for seen in await operator.admin.describe_on_brokers(name)
         ):
             await asyncio.sleep(0.1)
 

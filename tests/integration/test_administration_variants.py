@@ -274,14 +274,14 @@ def test_a_dead_broker_is_forgotten_and_a_living_one_is_not(tmp_path: Path) -> N
         sandbox.up()
         real = Real.of(sandbox, tmp_path)
         assert "it is still up" in real.refused(1, "broker", "unregister", "3", "--confirm", "3")
-        sandbox.fault(Fault.STOP, "broker-3")
+        sandbox.inject_fault(Fault.STOP, "broker-3")
         wait_until(lambda: real.client.brokers() == {1, 2}, WITHIN_S, "broker 3 is gone")
         assert "not confirmed" in real.refused(3, "broker", "unregister", "3")
         unregister_by_keyboard(real)
         assert "not registered" in real.refused(1, "broker", "unregister", "3", "--confirm", "3")
-        sandbox.fault(Fault.RESTART, "broker-3")
+        sandbox.inject_fault(Fault.RESTART, "broker-3")
         wait_until(lambda: real.client.brokers() == {1, 2, 3}, WITHIN_S, "it registers itself again")
-        sandbox.fault(Fault.STOP, "broker-3")
+        sandbox.inject_fault(Fault.STOP, "broker-3")
         wait_until(lambda: real.client.brokers() == {1, 2}, WITHIN_S, "broker 3 is gone")
         assert real.done("broker", "unregister", "3", "--confirm", "3") == "Unregistered broker 3.\n"
     finally:

@@ -128,7 +128,7 @@ def test_three_incidents_are_told_in_their_order_without_a_key(
             assert took_s < limit_s, terminals[-1].screen()
 
         told("all are well", 60, "all healthy", "● away", "● loses", "● sticks")
-        loses.fault(Fault.KILL, "broker-2")
+        loses.inject_fault(Fault.KILL, "broker-2")
         told("a broker dies", TOLD_S, "broker 2 is missing", "▲ loses", "● away", "● sticks")
         groups.fill(group, {0: 40})
         stuck = f"a group stands still (stuck after {STANDS_S:.0f} s)"

@@ -100,12 +100,12 @@ async def controller(pool: BrokerPool) -> Link:
 
 
 async def whole(pool: BrokerPool, decoder: MetadataDecoder) -> WholeMetadata:
-    return await in_steps(decoder.whole(await fetch_metadata(any_broker(pool), None)))
+    return await in_steps(decoder.decode_all(await fetch_metadata(any_broker(pool), None)))
 
 
 async def named(link: Link, *names: str, operations: bool = False) -> NamedMetadata:
     raw = await fetch_metadata(link, names, include_operations=operations)
-    return await in_steps(MetadataDecoder().named(raw))
+    return await in_steps(MetadataDecoder().decode_named(raw))
 
 
 async def until_there(link: Link, name: str) -> TopicState:
@@ -160,7 +160,7 @@ async def test_metadata_equals_librdkafkas_at_every_version(
             version: int = version, body: bytes = body, is_flexible: bool = is_flexible
         ) -> ClusterSeen:
             data = await link.request(API_KEY, version, body, is_flexible=is_flexible)
-            answer = await in_steps(MetadataDecoder().whole(RawMetadata(version, data)))
+            answer = await in_steps(MetadataDecoder().decode_all(RawMetadata(version, data)))
             brokers = {broker.id: f"{broker.host}:{broker.port}" for broker in answer.header.brokers}
             return ClusterSeen(brokers, seen_partitions(answer))
 

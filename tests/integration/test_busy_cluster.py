@@ -59,7 +59,7 @@ def watch(cluster: Sandbox, stood: dict[str, float]) -> None:
         live.wait(is_whole)
         began = before = time.monotonic()
         while (now := time.monotonic()) - began < 60 * MINUTES:
-            for problem in live.feed.picture.problems.wrong:
+            for problem in live.feed.picture.problems.counted_problems:
                 stood[row(problem)] += now - before
             before = now
             time.sleep(LOOK_S)

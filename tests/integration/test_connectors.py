@@ -201,12 +201,12 @@ def test_a_worker_that_leaves_and_one_that_hangs(connect: WithConnect, console: 
     two = Sandbox(replace(connect.spec, connect_workers=2))
     two.up()
     connect.wait_until_shared()
-    two.fault(Fault.KILL, "connect-2")
+    two.inject_fault(Fault.KILL, "connect-2")
     console.wait_for(lambda lines: any("worker gone" in line for line in lines))
-    two.fault(Fault.RESTART, "connect-2")
+    two.inject_fault(Fault.RESTART, "connect-2")
     connect.wait_until_shared()
-    two.fault(Fault.HANG, "connect-2")
+    two.inject_fault(Fault.HANG, "connect-2")
     try:
         assert connect.real.done("connector", "list", *connect.at)
     finally:
-        two.fault(Fault.RESUME, "connect-2")
+        two.inject_fault(Fault.RESUME, "connect-2")

@@ -54,7 +54,7 @@ def test_a_change_while_the_controller_moves(healed: Sandbox, tmp_path: Path, ca
     wait_until(lambda: real.client.topic(name)[0].replicas == (preferred, leader), WITHIN_S, "it is told")
     assert real.client.topic(name)[0].leader == leader
 
-    healed.fault(Fault.KILL, controller)
+    healed.inject_fault(Fault.KILL, controller)
     real.done(*case.words.replace("NAME", name).split())
     # One who has known the old controller would go on waiting for it.
     witness = Librdkafka(healed.bootstrap_servers)

@@ -46,7 +46,7 @@ async def test_a_transactional_producer_says_why_there_is_no_coordinator(node: L
         bootstrap_servers=parse_addresses(node.inner, "-b"), timeout_s=SERVER_PATIENCE_S
     )
     async with open_cluster(target) as cluster:
-        await cluster.reached()
+        await cluster.wait_until_reachable()
         producer = Producer(cluster.operator.admin.client, "ktui-test", timeout_s=SERVER_PATIENCE_S)
         with pytest.raises(RequestError, match=r"transaction\.state\.log\.replication\.factor is 3"):
             await producer.start()

@@ -86,12 +86,13 @@ def test_a_disk_fills_up_and_is_emptied(disk: SmallDisk, brokers: str, report: R
             began = time.monotonic()
             live.wait(
                 lambda _: (
-                    [*map(str, (one.severity for one in live.feed.picture.problems.wrong))] == [*severities]
+                    [*map(str, (one.severity for one in live.feed.picture.problems.counted_problems))]
+                    == [*severities]
                 ),
                 SERVER_PATIENCE_S,
             )
             report(what, f"{time.monotonic() - began:.1f} s")
-            return live.feed.picture.problems.wrong
+            return live.feed.picture.problems.counted_problems
 
         live.wait(is_whole)
         wait_for("well at first")

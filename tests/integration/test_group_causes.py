@@ -97,7 +97,7 @@ def kinds_of(cluster: Sandbox) -> tuple[Kind, ...]:
 
 def lose_broker_3(cluster: Sandbox, sick: Sick) -> None:
     """Until its partition has no leader."""
-    cluster.fault(Fault.KILL, "broker-3")
+    cluster.inject_fault(Fault.KILL, "broker-3")
     client = Librdkafka(cluster.bootstrap_servers)
     wait_until(
         lambda: client.topic(sick.group)[sick.partition or 0].leader < 0, SERVER_PATIENCE_S, "nobody leads it"

@@ -44,7 +44,7 @@ class Console:
 
     @property
     def _wrong(self) -> Mapping[str, Problem]:
-        return {f"{one.severity} {one.key}": one for one in self._live.feed.picture.problems.wrong}
+        return {f"{one.severity} {one.key}": one for one in self._live.feed.picture.problems.counted_problems}
 
     def wait(self, what: str, *rows: str) -> Mapping[str, Problem]:
         """Until these are wrong and nothing else is."""
@@ -111,7 +111,7 @@ def test_a_worker_is_gone_and_its_connectors_are_said_to_run(
         for name, (own, *tasks) in places.items()
         if own == gone and gone not in tasks
     ]
-    two.fault(Fault.KILL, "connect-2")
+    two.inject_fault(Fault.KILL, "connect-2")
     rows = console.wait("its worker is killed", *still, *(f"amber {key}" for key in lost))
     assert {(one.next, one.reason) for one in rows.values()} == {
         (Act.WAIT, f"its worker {gone} is gone, and no other worker has taken over yet")

@@ -86,15 +86,15 @@ def fill(watcher: Watcher, *topics: str) -> None:
 @pytest.mark.usefixtures("spread")
 def test_a_broker_says_goodbye(watcher: Watcher) -> None:
     cluster = watcher.real.cluster
-    cluster.fault(Fault.STOP, "broker-3")
-    (problem,) = watcher.wait("a broker says goodbye", "amber broker-missing:3").wrong
+    cluster.inject_fault(Fault.STOP, "broker-3")
+    (problem,) = watcher.wait("a broker says goodbye", "amber broker-missing:3").counted_problems
     assert (problem.next, problem.is_at_least, problem.effect.offline) == (Act.START, False, 0)
     (told,) = watcher.status().values()
     assert (told["key"], told["severity"], told["next"]) == ("broker-missing:3", "amber", "start broker 3")
     watcher.comes_late("amber broker-missing:3")
     if cluster.zookeeper is None:
         watcher.comes_late("amber broker-missing:3", live_log=True)
-    cluster.fault(Fault.RESTART, "broker-3")
+    cluster.inject_fault(Fault.RESTART, "broker-3")
     watcher.wait("it is back")
     assert not watcher.status()
 
@@ -102,11 +102,11 @@ def test_a_broker_says_goodbye(watcher: Watcher) -> None:
 @pytest.mark.usefixtures("spread")
 def test_a_broker_hangs(watcher: Watcher) -> None:
     cluster = watcher.real.cluster
-    cluster.fault(Fault.HANG, "broker-3")
+    cluster.inject_fault(Fault.HANG, "broker-3")
     watcher.wait("a broker hangs", "amber broker-missing:3")
     assert [*watcher.status()] == ["amber broker-missing:3"]
     watcher.comes_late("amber broker-missing:3")
-    cluster.fault(Fault.RESUME, "broker-3")
+    cluster.inject_fault(Fault.RESUME, "broker-3")
     watcher.wait("it goes on")
 
 
@@ -120,10 +120,10 @@ def test_copies_come_back_slowly(watcher: Watcher, throttled: Watcher) -> None:
     try:
         slow_down(watcher, *topics)
         watcher.wait("a throttle is left", slowed)
-        real.cluster.fault(Fault.KILL, "broker-3")
+        real.cluster.inject_fault(Fault.KILL, "broker-3")
         watcher.wait("a broker is killed", "amber broker-missing:3", slowed)
         fill(watcher, *topics)
-        real.cluster.fault(Fault.RESTART, "broker-3")
+        real.cluster.inject_fault(Fault.RESTART, "broker-3")
         real.done("config", "set", "--topic", "refusing", "min.insync.replicas=3")
         wrong = ("red under-min-isr:refusing", "amber under-replicated:lagging", slowed)
         view = watcher.wait("copies come back slowly", *wrong)
@@ -160,7 +160,7 @@ def test_a_topic_has_one_copy(watcher: Watcher) -> None:
     watcher.real.client.create("single", assignment=[[1]])
     try:
         view = watcher.wait_for("a topic has one copy", lambda view: "one-copy:single" in view.by_key)
-        assert not view.wrong
+        assert not view.counted_problems
         told = watcher.listed()["one-copy:single"]
         assert told["severity"] == "note"
         watcher.real.done(*shlex.split(told["next"])[1:], "--execute")
@@ -172,14 +172,17 @@ def test_a_topic_has_one_copy(watcher: Watcher) -> None:
 def test_leaders_are_away(watcher: Watcher) -> None:
     watcher.real.client.create("led", assignment=[[1, 2], [1, 3]])
     try:
-        watcher.real.cluster.fault(Fault.RESTART, "broker-1")
+        watcher.real.cluster.inject_fault(Fault.RESTART, "broker-1")
         view = watcher.wait_for(
-            "leaders are away", lambda view: not view.wrong and str(Kind.LEADERS_AWAY) in view.by_key
+            "leaders are away",
+            lambda view: not view.counted_problems and str(Kind.LEADERS_AWAY) in view.by_key,
         )
         assert (view.by_key["leaders-away"].effect.count or 0) >= 2
         told = watcher.listed()["leaders-away"]
         watcher.real.done(*shlex.split(told["next"])[1:])
-        watcher.wait_for("they are back", lambda view: not view.wrong and "leaders-away" not in view.by_key)
+        watcher.wait_for(
+            "they are back", lambda view: not view.counted_problems and "leaders-away" not in view.by_key
+        )
     finally:
         watcher.real.client.delete("led")
 
@@ -191,13 +194,14 @@ def test_a_deletion_waits(healed: Sandbox, tmp_path: Path, report: Report) -> No
     of = target(healed.bootstrap_servers, zookeeper=healed.zookeeper)
     for watcher in watching(healed, of, tmp_path, report, "-z", healed.zookeeper):
         watcher.real.client.create("doomed", 1, 3)
-        healed.fault(Fault.STOP, "broker-3")
+        healed.inject_fault(Fault.STOP, "broker-3")
         watcher.wait("a broker says goodbye", "amber broker-missing:3")
         watcher.real.ktui("topic", "delete", "doomed", "--confirm", "doomed")
         view = watcher.wait_for("a deletion waits", lambda view: "deletion-waits:doomed" in view.by_key)
         assert view.by_key["deletion-waits:doomed"].explained_by == "broker-missing:3"
         assert watcher.listed()["deletion-waits:doomed"]["explained_by"] == "broker-missing:3"
-        healed.fault(Fault.RESTART, "broker-3")
+        healed.inject_fault(Fault.RESTART, "broker-3")
         watcher.wait_for(
-            "it is done", lambda view: not view.wrong and "deletion-waits:doomed" not in view.by_key
+            "it is done",
+            lambda view: not view.counted_problems and "deletion-waits:doomed" not in view.by_key,
         )

@@ -80,9 +80,11 @@ def test_a_disk_is_lost(watcher: Watcher, tmp_path: Path) -> None:
         second.rename(pulled_out)
         view = watcher.wait_for(
             "one of them is lost",
-            lambda view: [*map(row, view.wrong)] == [wrong] and "under-replicated:also-there" in view.by_key,
+            lambda view: (
+                [*map(row, view.counted_problems)] == [wrong] and "under-replicated:also-there" in view.by_key
+            ),
         )
-        (lost,) = view.wrong
+        (lost,) = view.counted_problems
         assert 1 <= lost.effect.offline < lost.effect.partitions
         for key in ("partitions-offline:there", "under-replicated:also-there"):
             assert view.by_key[key].explained_by == lost.key
@@ -101,11 +103,11 @@ def test_a_broker_is_fenced(watcher: Watcher, tmp_path: Path) -> None:
     with cut_off(watcher.real.cluster, 3, tmp_path) as to_controllers:
         watcher.wait("a broker is somewhere else")
         to_controllers.close()
-        (problem,) = watcher.wait("no controller hears of it", "amber broker-fenced:3").wrong
+        (problem,) = watcher.wait("no controller hears of it", "amber broker-fenced:3").counted_problems
         assert problem.next is Act.LOOK
         assert [*watcher.status()] == ["amber broker-fenced:3"]
         watcher.comes_late("amber broker-fenced:3")
-    watcher.real.cluster.fault(Fault.RESTART, "broker-3")
+    watcher.real.cluster.inject_fault(Fault.RESTART, "broker-3")
     watcher.wait("it is back")
 
 
@@ -120,12 +122,13 @@ def test_versions_differ(mode: Mode, tmp_path: Path, report: Report) -> None:
             level = {"inter.broker.protocol.version": older} if mode is Mode.ZOOKEEPER else {}
             with by_hand(cluster, 2, level, version=newer):
                 view = watcher.wait_for("versions differ", lambda view: "versions-differ" in view.by_key)
-                assert not view.wrong
+                assert not view.counted_problems
                 assert newer in str(view.by_key["versions-differ"].reason)
                 assert watcher.listed()["versions-differ"]["severity"] == "note"
-            cluster.fault(Fault.RESTART, "broker-2")
+            cluster.inject_fault(Fault.RESTART, "broker-2")
             watcher.wait_for(
-                "they are the same", lambda view: not view.wrong and "versions-differ" not in view.by_key
+                "they are the same",
+                lambda view: not view.counted_problems and "versions-differ" not in view.by_key,
             )
 
 
@@ -145,7 +148,7 @@ def test_a_certificate_ends(secured: Secured, tmp_path: Path, report: Report) ->
 
     def renew(days: int) -> None:
         authority.issue(Leaf("ending", "server", (f"IP:{HOST}",), first_day=-100, last_day=days))
-        cluster.fault(Fault.RESTART, "broker-1")
+        cluster.inject_fault(Fault.RESTART, "broker-1")
 
     renew(400)
     of = secured.target(listener, secured.way("tls"))
@@ -158,7 +161,7 @@ def test_a_certificate_ends(secured: Secured, tmp_path: Path, report: Report) ->
                 f"a certificate ends in {days} days",
                 lambda view, severity=severity: [str(one.severity) for one in view.wrong] == [severity],
             )
-            (problem,) = view.wrong
+            (problem,) = view.counted_problems
             assert (problem.kind, problem.next) == ("certificate-ends", Act.RENEW)
             assert (problem.effect.left_s or 0) // 86_400 == days - 1
             assert [*watcher.status()] == [f"{severity} {problem.key}"]

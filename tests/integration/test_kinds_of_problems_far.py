@@ -71,4 +71,4 @@ def test_two_of_three_brokers_are_cut_off(watcher: Watcher, doors: dict[int, psu
     assert cut <= {*watcher.told()["not_known"]}
     for broker in (2, 3):
         doors[broker].send_signal(signal.SIGCONT)
-    watcher.wait_for("they are reached again", lambda view: view.is_well)
+    watcher.wait_for("they are reached again", lambda view: view.is_healthy)

@@ -41,7 +41,7 @@ async def test_combined_nodes_that_take_the_quorum_with_them_are_missing(tmp_pat
         async with open_cluster(target(real.cluster.bootstrap_servers)) as cluster:
             await cluster.snapshot()
             for name in ("broker-1", "broker-2"):
-                real.cluster.fault(Fault.KILL, name)
+                real.cluster.inject_fault(Fault.KILL, name)
             expected = [BrokerState.MISSING, BrokerState.MISSING, BrokerState.UP]
             async with asyncio.timeout(SERVER_PATIENCE_S):
                 while [broker.state for broker in cluster.newest().brokers] != expected:  # noqa: ASYNC110
@@ -63,6 +63,6 @@ def test_a_migration_needs_the_quorum(tmp_path: Path) -> None:
 
         wait_until(is_migrating, SERVER_PATIENCE_S, "the KRaft controller has taken over")
         assert told(real, "1", "--wait", "2m", *direct)[1]["answer"] == "yes"
-        real.cluster.fault(Fault.KILL, "controller-101")
+        real.cluster.inject_fault(Fault.KILL, "controller-101")
         for options in ((), direct):
             assert not told(real, "1", *options)[1]["may_stop"]

@@ -77,7 +77,7 @@ def test_every_yes_is_safe(
             real = Real.of(sandbox, tmp_path / f"state-{number}")
             partitions = create_topics(real.client, chance, f"round{number}")
             for action, name in faults:
-                sandbox.fault(action, name)
+                sandbox.inject_fault(action, name)
             print(f"round {number}: {[f'{action} {name}' for action, name in faults]}")  # noqa: T201
             answers.update(ask_and_stop(real, chance, partitions))
             heal(sandbox)
@@ -127,7 +127,7 @@ def ask_and_stop(real: Real, chance: random.Random, partitions: Sequence[Partiti
         assert ran.returncode == EXIT_CODES[verdict["answer"]], ran.stderr
         if verdict["answer"] == "yes":
             assert set(verdict["preconditions"].values()) == {"verified"}
-            real.cluster.fault(action, node.name)
+            real.cluster.inject_fault(action, node.name)
             check_cluster_works(real.cluster, node, verdict, partitions)
         yield verdict["answer"]
 
@@ -189,7 +189,7 @@ def heal(sandbox: Sandbox) -> None:
     client = Librdkafka(sandbox.bootstrap_servers)
 
     def is_in_sync() -> bool:
-        if len(client.brokers()) < sandbox.status().count_of_brokers:
+        if len(client.brokers()) < sandbox.status().broker_count:
             return False
         seen = client.look().partitions.values()
         return all(each.leader >= 0 and each.isr == set(each.replicas) for each in seen)

@@ -57,11 +57,11 @@ def test_a_long_workload_with_deaths_and_failovers(busy: Sandbox) -> None:
             work.run(40)
             wait_until_equal(live, busy)
             broker = number % 3 + 1
-            busy.fault(Fault.KILL, f"broker-{broker}")
+            busy.inject_fault(Fault.KILL, f"broker-{broker}")
             live.wait(lambda s, b=broker: s.broker(b).state is BrokerState.MISSING, 40)  # type: ignore[misc]
             work.run(10)
             leader = quorum_leader(f"{busy.bootstrap_controllers}").id
-            busy.fault(Fault.KILL, f"controller-{leader}")
+            busy.inject_fault(Fault.KILL, f"controller-{leader}")
             live.wait(lambda s, x=leader: s.controller is not None and s.controller.id != x, 40)  # type: ignore[misc]
             work.run(10)
             heal(busy)

@@ -26,14 +26,14 @@ def wait_for(live: Live, fact: Callable[[ProblemsView], object], within_s: float
 def test_two_of_three_controllers_are_killed_and_come_back(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers)) as live:
         live.wait(is_whole)
-        wait_for(live, lambda view: not view.wrong, HEALED_S)
-        healed.fault(Fault.KILL, "controller-102")
+        wait_for(live, lambda view: not view.counted_problems, HEALED_S)
+        healed.inject_fault(Fault.KILL, "controller-102")
         view = wait_for(live, lambda view: "controller-missing:102" in view.by_key, SOON_S)
         assert view.worst is not None
         assert view.worst.effect.may_fail == 0
-        healed.fault(Fault.KILL, "controller-101")
+        healed.inject_fault(Fault.KILL, "controller-101")
         view = wait_for(live, lambda view: view.worst and len(view.worst.about.controllers) == 2, SOON_S)
-        assert [problem.key for problem in view.wrong] == ["no-controller"]
+        assert [problem.key for problem in view.counted_problems] == ["no-controller"]
         assert view.by_key["controller-missing:102"].reason == "connection refused"
         assert {each.id: each.answers for each in live.snapshot.controllers} == {
             101: False, 102: False, 103: True,
@@ -42,9 +42,9 @@ def test_two_of_three_controllers_are_killed_and_come_back(healed: Sandbox) -> N
             came = wait_for(late, lambda view: view.worst and view.worst.about.controllers, SOON_S)
             assert came.worst is not None
             assert came.worst.about.controllers == (101, 102)
-        healed.fault(Fault.RESTART, "controller-101")
-        healed.fault(Fault.RESTART, "controller-102")
-        wait_for(live, lambda view: not view.wrong, HEALED_S)
+        healed.inject_fault(Fault.RESTART, "controller-101")
+        healed.inject_fault(Fault.RESTART, "controller-102")
+        wait_for(live, lambda view: not view.counted_problems, HEALED_S)
 
 
 @pytest.mark.matrix
@@ -52,9 +52,9 @@ def test_two_of_three_controllers_are_killed_and_come_back(healed: Sandbox) -> N
 def test_zookeeper_is_killed_and_comes_back(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers, zookeeper=healed.zookeeper)) as live:
         live.wait(is_whole)
-        wait_for(live, lambda view: not view.wrong, HEALED_S)
-        healed.fault(Fault.KILL, "zookeeper-1")
-        view = wait_for(live, lambda view: view.wrong, SOON_S)
-        assert [problem.kind for problem in view.wrong] == [Kind.ZOOKEEPER_UNREACHABLE]
-        healed.fault(Fault.RESTART, "zookeeper-1")
-        wait_for(live, lambda view: not view.wrong, HEALED_S)
+        wait_for(live, lambda view: not view.counted_problems, HEALED_S)
+        healed.inject_fault(Fault.KILL, "zookeeper-1")
+        view = wait_for(live, lambda view: view.counted_problems, SOON_S)
+        assert [problem.kind for problem in view.counted_problems] == [Kind.ZOOKEEPER_UNREACHABLE]
+        healed.inject_fault(Fault.RESTART, "zookeeper-1")
+        wait_for(live, lambda view: not view.counted_problems, HEALED_S)

@@ -29,7 +29,7 @@ def real(cluster: Sandbox, tmp_path: Path) -> Iterator[Real]:
     for quota in listed(made):
         entity, limits = quota["entity"], dict.fromkeys(quota["limits"])
         plan = SetQuota(entity, limits)
-        made.done(*BY_NAME["set-quota"].words(plan))
+        made.done(*BY_NAME["set-quota"].command_args(plan))
 
 
 def listed(real: Real) -> list[dict[str, Any]]:

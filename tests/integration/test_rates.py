@@ -208,7 +208,7 @@ def test_a_hung_and_a_killed_broker_leave_gaps_on_their_topics_only(
 
 def _hang(healed: Sandbox, live: Watched, single: Mapping[int, str]) -> None:
     """Broker 3's topic has no number, and broker 1's gets new ones all the same."""
-    healed.fault(Fault.HANG, "broker-3")
+    healed.inject_fault(Fault.HANG, "broker-3")
     told = set[float]()
 
     def goes_on() -> bool:
@@ -218,7 +218,7 @@ def _hang(healed: Sandbox, live: Watched, single: Mapping[int, str]) -> None:
         return len(told) > 2
 
     wait_until(goes_on, 30, "broker 3 has no number, and the others do")
-    healed.fault(Fault.RESUME, "broker-3")
+    healed.inject_fault(Fault.RESUME, "broker-3")
     wait_until(lambda: live.rates.per_s(single[3]) == 0, 30, "broker 3 answers again")
 
 
@@ -244,9 +244,9 @@ def _kill(healed: Sandbox, live: Watched, name: str, single: str) -> None:
     with SteadyProducers(healed.bootstrap_servers, 10, {name: 500.0, single: 500.0}) as producers:
         wait_until(lambda: live.rates.topics.slots.keys() >= {name, single}, 30, "both move")
         killed_at = time.monotonic()
-        healed.fault(Fault.KILL, "broker-2")
+        healed.inject_fault(Fault.KILL, "broker-2")
         wait_until(is_known_again, 30, "other brokers lead, and answer")
-        healed.fault(Fault.RESTART, "broker-2")
+        healed.inject_fault(Fault.RESTART, "broker-2")
     live.wait(_is_in_sync, 60)
     assert [value for gap, value in pairs() if gap is None and value is not None]
     assert all(value is None or value >= 0 for value, _ in pairs())

@@ -179,7 +179,7 @@ def test_a_killed_recorder_leaves_everything_and_no_secret(healed: Sandbox, tmp_
             until(lambda: recorder.has(is_whole))
             if healed.zookeeper is None:
                 set_secrets(healed, "-again")
-            healed.fault(Fault.KILL, "broker-2")
+            healed.inject_fault(Fault.KILL, "broker-2")
             live.wait(lambda s: is_missing(s) and s.topics.health.under_replicated > 0, SERVER_PATIENCE_S)
             until_same(recorder, live, is_missing)
             ended_at = Recording(path).ends_at
@@ -289,7 +289,7 @@ def harm_for(seconds: float, sandbox: Sandbox, live: Live, recorder: Recorder) -
         number += 1
         node = rng.choice(nodes)
         for fault in rng.choice(((Fault.KILL, Fault.RESTART), (Fault.HANG, Fault.RESUME))):
-            sandbox.fault(fault, node)
+            sandbox.inject_fault(fault, node)
             time.sleep(rng.uniform(1, 12))
         for done in admin.create_topics([NewTopic(f"long-{number}", 3, 3)]).values():
             done.exception(SERVER_PATIENCE_S)

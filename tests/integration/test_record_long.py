@@ -76,8 +76,10 @@ def seen_by_both(groups: GroupsView, connectors: ConnectorsView, problems: Probl
     """What two who look at about the same time agree on; who looks for longer knows more of groups."""
     return {
         "groups": [(group.name, group.type) for group in groups.listed],
-        "connectors": {each.key: each.places for each in connectors.connectors or ()},
-        "wrong": {(each.key, each.severity) for each in problems.wrong if each.about.group is None},
+        "connectors": {each.key: each.assignments for each in connectors.connectors or ()},
+        "wrong": {
+            (each.key, each.severity) for each in problems.counted_problems if each.about.group is None
+        },
     }
 
 
@@ -124,12 +126,12 @@ class Run:
         others = [node.name for node in sandbox.status().nodes if node.name not in NODES]
         node = rng.choice((*NODES, *NODES, *others))
         fault, cure = rng.choice(((Fault.KILL, Fault.RESTART), (Fault.HANG, Fault.RESUME)))
-        sandbox.fault(fault, node)
+        sandbox.inject_fault(fault, node)
         if node in NODES:
             keys = {f"broker-{state}:{node[-1]}" for state in ("missing", "fenced")}
             self.until_recorded(f"{node} is away", lambda player: keys & wrong_in(player).by_key.keys())
         time.sleep(rng.uniform(1, 12))
-        sandbox.fault(cure, node)
+        sandbox.inject_fault(cure, node)
         self.faults += 1
         with suppress(OSError):  # the worker may be rebalancing
             self.busy.ask(f"/connectors/{FAILING_SINK}/restart?includeTasks=true", method="POST")
@@ -187,7 +189,7 @@ def opened(folder: Path, at: float) -> tuple[dict[str, Any], float, float, float
     player.rates()
     shown = shown_by(player)
     processor_s, clock_s = time.thread_time() - began[0], time.monotonic() - began[1]
-    player.recall()
+    player.load_history()
     assert shown_by(player) == shown
     return shown, processor_s, clock_s, time.thread_time() - began[0]
 

@@ -67,7 +67,7 @@ def test_nothing_listens_beyond_this_machine(cluster: Sandbox) -> None:
 @pytest.mark.matrix
 def test_every_fault_does_what_it_says(healed: Sandbox) -> None:
     def fault(action: Fault) -> NodeState:
-        healed.fault(action, "broker-3")
+        healed.inject_fault(action, "broker-3")
         return state_of(healed, "broker-3")
 
     before = {node.name: node.pid for node in healed.status().nodes}
@@ -78,7 +78,7 @@ def test_every_fault_does_what_it_says(healed: Sandbox) -> None:
     assert fault(Fault.KILL) is NodeState.KILLED
     wait_for(lambda: brokers_seen(healed) == {1, 2})
     with pytest.raises(SandboxError, match="broker-3 is not running"):
-        healed.fault(Fault.RESUME, "broker-3")
+        healed.inject_fault(Fault.RESUME, "broker-3")
     assert fault(Fault.RESTART) is NodeState.RUNNING
     wait_for(lambda: brokers_seen(healed) == {1, 2, 3})
     assert fault(Fault.STOP) is NodeState.STOPPED
@@ -92,7 +92,7 @@ def test_every_fault_does_what_it_says(healed: Sandbox) -> None:
 def test_the_keeper_of_the_metadata_comes_back(healed: Sandbox) -> None:
     name = healed.status().nodes[-1].name
     for action in (Fault.KILL, Fault.RESTART, Fault.STOP, Fault.RESTART):
-        healed.fault(action, name)
+        healed.inject_fault(action, name)
     assert state_of(healed, name) is NodeState.RUNNING
 
 

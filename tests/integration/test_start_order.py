@@ -20,7 +20,7 @@ def test_the_replica_that_stopped_last_is_started_first(healed: Sandbox, tmp_pat
     real.client.create(name, assignment=[[2, 3]])
     try:
         for stopped, leader in ((2, 3), (3, -1)):
-            healed.fault(Fault.KILL, f"broker-{stopped}")
+            healed.inject_fault(Fault.KILL, f"broker-{stopped}")
             wait_until(
                 lambda to=leader: real.client.topic(name)[0].leader == to,
                 SERVER_PATIENCE_S,

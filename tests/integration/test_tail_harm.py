@@ -53,7 +53,7 @@ def harm_while_reading(cluster: Sandbox, name: str, faults: Sequence[tuple[Fault
         watched.wait(lambda view: view.state is TailState.WAITING)
         write()
         for fault, node in faults:
-            cluster.fault(fault, node)
+            cluster.inject_fault(fault, node)
             write()
         pen.flush()
         assert_same(watched.wait(is_whole, 90), pen.sent)

@@ -88,7 +88,7 @@ def test_a_follower_in_our_rack_is_read(tmp_path: Path) -> None:
             view = watched.wait(lambda view: view.counts.matched == 200 and view.state is TailState.WAITING)
             assert {place.broker for place in view.places} == {3}
             assert_same(view, pen.sent)
-            sandbox.fault(Fault.KILL, "broker-3")
+            sandbox.inject_fault(Fault.KILL, "broker-3")
             for number in range(200):
                 pen.write(b"%d" % number, b"v")
             pen.flush()

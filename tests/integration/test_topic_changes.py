@@ -199,7 +199,7 @@ async def test_a_topic_made_anew_while_the_name_is_typed_survives(real: Real) ->
 async def test_with_a_broker_down_only_zookeeper_mode_queues_a_deletion(harmed: Real) -> None:
     assignment = [[1, 2], [2, 3], [3, 1]]
     await asyncio.to_thread(lambda: harmed.client.create("stuck", assignment=assignment))
-    await asyncio.to_thread(harmed.cluster.fault, Fault.STOP, "broker-2")
+    await asyncio.to_thread(harmed.cluster.inject_fault, Fault.STOP, "broker-2")
     await asyncio.to_thread(
         wait_until, lambda: harmed.client.brokers() == {1, 3}, WITHIN_S, "broker 2 is gone"
     )
@@ -219,7 +219,7 @@ async def test_with_a_broker_down_only_zookeeper_mode_queues_a_deletion(harmed: 
         assert "broker 2 is down" in outcome.sentence
         again = await asyncio.to_thread(harmed.ktui, "create", "stuck")
         assert (again.returncode, "still being deleted" in again.stderr) == (1, True), again.stderr
-        await asyncio.to_thread(harmed.cluster.fault, Fault.RESTART, "broker-2")
+        await asyncio.to_thread(harmed.cluster.inject_fault, Fault.RESTART, "broker-2")
         patience = Patience(wait_s=WITHIN_S)
         finished = await watch_deleted(admin, "stuck", plan.impact.topic_id, [2], patience)
         assert finished.is_gone, finished.reason
@@ -234,7 +234,7 @@ async def test_a_controller_that_moves_in_between_is_found_again(harmed: Real) -
         plan = await operator.plan(CreateTopic("moved", 3, 2))
         assert snapshot.controller is not None
         kind = "controller" if plan.mode == Mode.KRAFT else "broker"
-        await asyncio.to_thread(harmed.cluster.fault, Fault.KILL, f"{kind}-{snapshot.controller.id}")
+        await asyncio.to_thread(harmed.cluster.inject_fault, Fault.KILL, f"{kind}-{snapshot.controller.id}")
         outcome = await operator.apply(plan)
     assert outcome.topic is not None, outcome
     assert set(harmed.client.topic("moved")) == {0, 1, 2}

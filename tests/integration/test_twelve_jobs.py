@@ -131,7 +131,7 @@ def test_the_twelve_jobs_take_fewer_keys_than_before(
         hands.confirm("Type yes", "Reassigned")
         hands.home()
         hands.begin("what broke")
-        real.cluster.fault(Fault.KILL, "broker-3")
+        real.cluster.inject_fault(Fault.KILL, "broker-3")
         hands.press(until="▲ Broker 3 left")
         hands.press(until="under-replicated")
         hands.begin("another cluster")

@@ -48,12 +48,12 @@ def needs_broker_2(snapshot: ClusterSnapshot) -> bool:
     topic, partition = snapshot.topics.get(LOSSY), partition_of(snapshot, LOSSY)
     if topic is None or partition is None:
         return False
-    why = blame(partition, topic.class_of(partition), BrokerStates.in_snapshot(snapshot), LOSSY)
+    why = blame(partition, topic.class_of(partition), BrokerStates.from_snapshot(snapshot), LOSSY)
     return why == "needs broker 2; 3 is up but out of sync"
 
 
 def assert_reports_the_election(console: Live) -> None:
-    problems = console.feed.picture.problems.wrong
+    problems = console.feed.picture.problems.counted_problems
     assert [row(one) for one in problems if "unclean" in one.key] == [f"red unclean-election:{LOSSY}"]
     rows = history(console.timeline, LOSSY)
     elections = [
@@ -75,14 +75,14 @@ def test_every_source_reports_an_unclean_election(healed: Sandbox, tmp_path: Pat
             console.wait(is_whole)
         wait_for_isr(consoles, 2, 3)
         real.produce(LOSSY, 10)
-        healed.fault(Fault.STOP, "broker-3")
+        healed.inject_fault(Fault.STOP, "broker-3")
         wait_for_isr(consoles, 2)
         real.produce(LOSSY, 30)
         assert real.bounds(LOSSY) == (0, 40)
-        healed.fault(Fault.KILL, "broker-2")
+        healed.inject_fault(Fault.KILL, "broker-2")
         for console in consoles:
             console.wait(lambda snapshot: snapshot.topics.health.offline >= 2, SERVER_PATIENCE_S)
-        healed.fault(Fault.RESTART, "broker-3")
+        healed.inject_fault(Fault.RESTART, "broker-3")
         consoles.append(stack.enter_context(Live(polled)))  # has not seen the last ISR
         for console in consoles:
             console.wait(needs_broker_2, SERVER_PATIENCE_S)
@@ -91,7 +91,7 @@ def test_every_source_reports_an_unclean_election(healed: Sandbox, tmp_path: Pat
         admin.elect_leaders(ElectionType.UNCLEAN, [TopicPartition(LOSSY, 0)]).result(SERVER_PATIENCE_S)
         for console in consoles:
             console.wait(lambda snapshot: LOSSY in snapshot.unclean_elections, SERVER_PATIENCE_S)
-        healed.fault(Fault.RESTART, "broker-2")
+        healed.inject_fault(Fault.RESTART, "broker-2")
         wait_for_isr(consoles, 2, 3)
         assert real.bounds(LOSSY) == (0, 10)
         for console in consoles:

@@ -190,7 +190,7 @@ def test_a_throttled_move_is_slow_and_a_broker_restarts_meanwhile(real: Real, to
     took_s = wait_until(lambda: copied() > three_seconds_more, WITHIN_S, "a part is copied")
     assert took_s > 1.5
 
-    real.cluster.fault(Fault.RESTART, "broker-1")
+    real.cluster.inject_fault(Fault.RESTART, "broker-1")
     wait_until(lambda: real.client.brokers() == {1, 2}, WITHIN_S, "both brokers are up")
     throttled = {
         "leader.replication.throttled.replicas": "0:1",

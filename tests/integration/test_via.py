@@ -115,7 +115,7 @@ class Far:
 def tls_of_broker(folder: Path) -> dict[str, str]:
     """Its properties; `folder` gets the certificates."""
     authority = Authority(folder)
-    authority.make()
+    authority.create()
     authority.issue(Leaf("broker", "broker", hosts=[f"DNS:{NAMES[0]}"]))
     authority.issue(Leaf("client", "client"))
     protocols = "INTERNAL:PLAINTEXT,OUTER:SSL,LOGIN:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT"

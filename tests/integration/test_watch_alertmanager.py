@@ -44,8 +44,8 @@ class Outage:
         """Deliver what follows from only these brokers having been missing for over a minute."""
         seen = [Sighting(key, key, "broker-missing", Severity.RED, 60, {}) for key in missing]
         for ago_s in (70, 0):
-            self._book.take(seen, lambda *_: True, time.time() - ago_s)
-        self._book.forget_told([self._courier.receiver.id], time.time())
+            self._book.update(seen, lambda *_: True, time.time() - ago_s)
+        self._book.prune_delivered([self._courier.receiver.id], time.time())
         await self._courier.deliver()
 
 

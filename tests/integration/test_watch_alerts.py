@@ -165,31 +165,31 @@ def fail_task(connect: WithConnect, pager: Pager) -> str:
 def a_broker_flaps(cluster: Sandbox, watch: WatchProcess, pager: Pager) -> None:
     """While a controller is gone."""
     first, _ = followers(cluster)
-    cluster.fault(Fault.KILL, first)
+    cluster.inject_fault(Fault.KILL, first)
     (gone,) = (node.id for node in cluster.status().nodes if node.name == first)
     keys = [pager.broke(f"controller-missing:{gone}")]
-    cluster.fault(Fault.HANG, "broker-3")
+    cluster.inject_fault(Fault.HANG, "broker-3")
     keys.append(pager.broke("broker-missing:3"))
     pager.wait("firing", *keys)
     missing = 'ktui_problem{key="broker-missing:3",kind="broker-missing",severity="amber"}'
     for _ in range(3):
-        cluster.fault(Fault.RESUME, "broker-3")
+        cluster.inject_fault(Fault.RESUME, "broker-3")
         watch.wait_for({missing: None, "kafka_brokers": 3}, "/metrics/prod")
-        cluster.fault(Fault.HANG, "broker-3")
+        cluster.inject_fault(Fault.HANG, "broker-3")
         watch.wait_for({missing: 1}, "/metrics/prod")
         kill_and_start(watch)
-    cluster.fault(Fault.RESUME, "broker-3")
+    cluster.inject_fault(Fault.RESUME, "broker-3")
     watch.wait_for({"kafka_brokers": 3}, "/metrics/prod")
 
 
 def nobody_decides_or_answers(cluster: Sandbox, watch: WatchProcess, pager: Pager) -> None:
     running = {node.name for node in cluster.status().nodes if node.pid is not None}
-    cluster.fault(Fault.KILL, next(name for name in followers(cluster) if name in running))
+    cluster.inject_fault(Fault.KILL, next(name for name in followers(cluster) if name in running))
     pager.wait("firing", pager.broke("no-controller"))
     cluster.up()
     pager.wait("resolved", "broker-missing:3", "no-controller")
     for broker in (1, 2, 3):
-        cluster.fault(Fault.KILL, f"broker-{broker}")
+        cluster.inject_fault(Fault.KILL, f"broker-{broker}")
     pager.wait("firing", pager.broke("cluster-unreachable"))
     kill_and_start(watch)
     cluster.up()

@@ -245,7 +245,7 @@ def test_a_real_prometheus_has_what_kafkas_tools_say(healed: Sandbox, tmp_path: 
             lambda: " ü" not in fetch(watch.port, "/metrics"), SERVER_PATIENCE_S, "the group is gone"
         )
         report("a deleted group is gone from the metrics", f"{took_s:.1f} s")
-        healed.fault(Fault.HANG, "broker-3")
+        healed.inject_fault(Fault.HANG, "broker-3")
         becomes(server, "ktui_problem{kind='broker-missing'}", "key", {("broker-missing:3",): 1})
         becomes(server, "kafka_brokers", "", {(): 2})
         at_min = {(read, "0"): 1, (read, "1"): 1}

@@ -60,12 +60,13 @@ def test_a_broker_is_killed_and_comes_back(watcher: Watcher, alone: str) -> None
     cluster, partitions = watcher.real.cluster, watcher.real.client.look().partitions
     lost = [topic for (topic, _), seen in partitions.items() if seen.replicas == (3,)]
     killed_at = time.time()
-    cluster.fault(Fault.KILL, "broker-3")
+    cluster.inject_fault(Fault.KILL, "broker-3")
     watcher.wait("a broker is killed", "red broker-missing:3")
     # Until its leaders have moved, their partitions are offline too.
     (problem,) = watcher.wait_for(
-        "its leaders have moved", lambda view: [one.effect.offline for one in view.wrong] == [len(lost)]
-    ).wrong
+        "its leaders have moved",
+        lambda view: [one.effect.offline for one in view.counted_problems] == [len(lost)],
+    ).counted_problems
     assert problem.key == "broker-missing:3"
     assert alone in lost
     assert (problem.effect.offline, problem.next) == (len(lost), Act.START)
@@ -75,7 +76,7 @@ def test_a_broker_is_killed_and_comes_back(watcher: Watcher, alone: str) -> None
     (told,) = watcher.status().values()
     assert (told["key"], told["severity"], told["next"]) == ("broker-missing:3", "red", "start broker 3")
     assert told["effect"]["offline"] == len(lost)
-    cluster.fault(Fault.RESTART, "broker-3")
+    cluster.inject_fault(Fault.RESTART, "broker-3")
     watcher.wait("it is back")
     assert not watcher.status()
 
@@ -83,20 +84,20 @@ def test_a_broker_is_killed_and_comes_back(watcher: Watcher, alone: str) -> None
 @pytest.mark.matrix
 def test_all_brokers_go_one_after_the_other(watcher: Watcher, alone: str) -> None:
     cluster = watcher.real.cluster
-    cluster.fault(Fault.KILL, "broker-3")
+    cluster.inject_fault(Fault.KILL, "broker-3")
     watcher.wait("one of three is killed", "red broker-missing:3")
-    cluster.fault(Fault.KILL, "broker-2")
+    cluster.inject_fault(Fault.KILL, "broker-2")
     both = {"red broker-missing:2", "red broker-missing:3"}
     watcher.wait("two of three are killed", *both)
     assert {*watcher.status()} == both
     watcher.comes_late(*both)
-    cluster.fault(Fault.KILL, "broker-1")
-    (none,) = watcher.wait("all are killed", "red cluster-unreachable").wrong
+    cluster.inject_fault(Fault.KILL, "broker-1")
+    (none,) = watcher.wait("all are killed", "red cluster-unreachable").counted_problems
     assert none.effect.offline == watcher.live.snapshot.topics.partition_count
     assert watcher.real.ktui("status").returncode == 2
     watcher.comes_late("red cluster-unreachable")
     cluster.up()
-    watcher.wait_for("all are back", lambda view: view.is_well)
+    watcher.wait_for("all are back", lambda view: view.is_healthy)
 
 
 @pytest.mark.matrix
@@ -105,17 +106,19 @@ def test_the_controllers_go_one_after_the_other(watcher: Watcher, alone: str) ->
     cluster, first = watcher.real.cluster, watcher.live.snapshot.controller
     assert first is not None
     others = [number for number in (101, 102, 103) if number != first.id]
-    cluster.fault(Fault.KILL, f"controller-{first.id}")
-    (one,) = watcher.wait("the active controller is killed", f"amber controller-missing:{first.id}").wrong
+    cluster.inject_fault(Fault.KILL, f"controller-{first.id}")
+    (one,) = watcher.wait(
+        "the active controller is killed", f"amber controller-missing:{first.id}"
+    ).counted_problems
     assert (one.effect.may_fail, one.next) == (0, Act.START)
     assert [*watcher.status()] == [f"amber controller-missing:{first.id}"]
     watcher.comes_late(f"amber controller-missing:{first.id}")
-    cluster.fault(Fault.KILL, f"controller-{others[0]}")
+    cluster.inject_fault(Fault.KILL, f"controller-{others[0]}")
     watcher.wait("two of three controllers are killed", "red no-controller")
     assert [*watcher.status()] == ["red no-controller"]
     watcher.comes_late("red no-controller")
     writing_goes_on(watcher, alone)
-    cluster.fault(Fault.KILL, f"controller-{others[1]}")
+    cluster.inject_fault(Fault.KILL, f"controller-{others[1]}")
     watcher.wait_for("all are killed", lambda view: view.worst and len(view.worst.about.controllers) == 3)
     assert [*watcher.status()] == ["red no-controller"]
     watcher.comes_late("red no-controller")
@@ -132,7 +135,7 @@ def test_zookeeper_goes(
     assert healed.zookeeper is not None
     of, topic = target(healed.bootstrap_servers, zookeeper=healed.zookeeper), new_topic()
     for watcher in watching(healed, of, tmp_path, report, "-z", healed.zookeeper):
-        healed.fault(Fault.KILL, "zookeeper-1")
+        healed.inject_fault(Fault.KILL, "zookeeper-1")
         watcher.wait("ZooKeeper is killed", "red zookeeper-unreachable")
         assert [*watcher.status()] == ["red zookeeper-unreachable"]
         watcher.comes_late("red zookeeper-unreachable")
@@ -146,7 +149,7 @@ def test_a_group_stands_still_at_a_record(watcher: Watcher) -> None:
     with SickGroups(watcher.real.cluster.bootstrap_servers) as groups:
         sick = groups.stuck_record(KINDS[1])
         key = f"red group-stuck:{sick.group}"
-        (problem,) = watcher.wait("a group is stuck", key).wrong
+        (problem,) = watcher.wait("a group is stuck", key).counted_problems
         assert (problem.next, (problem.effect.records or 0) >= 13) == (Act.WHY, True)
         (told,) = watcher.status("--groups", "30s").values()
         assert (told["key"], told["next"]) == (problem.key, f"ktui group why {sick.group}")

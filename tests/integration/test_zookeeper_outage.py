@@ -99,7 +99,7 @@ def test_brokers_keep_serving(
     with WatchProcess(tmp_path, *address), Terminal(ktui(*address), env=state) as console:
         console.wait_for("2/2 brokers", SERVER_PATIENCE_S)
         assert run(state, *read_configs).returncode == 0
-        sandbox.fault(Fault.KILL, "zookeeper-1")
+        sandbox.inject_fault(Fault.KILL, "zookeeper-1")
         end = time.monotonic() + 60 * MINUTES
         while time.monotonic() < end or runs < LEAST_RUNS:
             console.press("r")
@@ -119,7 +119,7 @@ def test_brokers_keep_serving(
         assert "DescribeConfigs not sent: ZooKeeper" in withheld.stderr
         assert console.poll() is None
 
-        sandbox.fault(Fault.RESTART, "zookeeper-1")
+        sandbox.inject_fault(Fault.RESTART, "zookeeper-1")
         if not has_zookeeper_address:
             assert run(state, "doctor", "--retry-zookeeper", *address).returncode == 0
         wait_until(

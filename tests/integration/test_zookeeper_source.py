@@ -172,7 +172,7 @@ async def test_controller_and_brokers_equal_the_nodes_also_after_a_kill(healed: 
         assert before is not None
         assert told.controller == before
         assert told.brokers == plain.brokers()
-        await asyncio.to_thread(healed.fault, Fault.KILL, f"broker-{before[0]}")
+        await asyncio.to_thread(healed.inject_fault, Fault.KILL, f"broker-{before[0]}")
         await told.until(lambda: (plain.controller() or before)[1] > before[1])
         await told.until(lambda: told.controller == plain.controller())
         await told.until(lambda: told.brokers == plain.brokers())
@@ -195,7 +195,7 @@ async def test_controller_and_brokers_equal_the_nodes_also_after_a_kill(healed: 
         check=False,
     )
     assert f"deletion queued: broker {before[0]} is down" in described.stdout
-    await asyncio.to_thread(healed.fault, Fault.RESTART, f"broker-{before[0]}")
+    await asyncio.to_thread(healed.inject_fault, Fault.RESTART, f"broker-{before[0]}")
     await told.until(lambda: doomed not in told.topics)
     await told.until(lambda: before[0] in told.brokers)
     await told.until(lambda: agrees_with_replicas(3))
@@ -207,20 +207,20 @@ async def test_a_zookeeper_that_hangs_makes_the_picture_stale_and_not_empty(
     healed: Sandbox, told: Told
 ) -> None:
     before = (told.topics, told.brokers, told.controller)
-    healed.fault(Fault.HANG, ZOOKEEPER)
+    healed.inject_fault(Fault.HANG, ZOOKEEPER)
     try:
         await told.until(lambda: "connection" in told.faults)
         assert told.faults["connection"].blocks
         assert (told.topics, told.brokers, told.controller) == before
     finally:
-        healed.fault(Fault.RESUME, ZOOKEEPER)
+        healed.inject_fault(Fault.RESUME, ZOOKEEPER)
     await told.until(lambda: not told.faults)
 
 
 async def test_a_zookeeper_that_was_gone_is_read_again(healed: Sandbox, told: Told) -> None:
-    await asyncio.to_thread(healed.fault, Fault.KILL, ZOOKEEPER)
+    await asyncio.to_thread(healed.inject_fault, Fault.KILL, ZOOKEEPER)
     await told.until(lambda: "connection" in told.faults)
-    await asyncio.to_thread(healed.fault, Fault.RESTART, ZOOKEEPER)
+    await asyncio.to_thread(healed.inject_fault, Fault.RESTART, ZOOKEEPER)
     await told.until(lambda: not told.faults)
     name = f"after-{uuid4().hex[:8]}"
     client = await asyncio.to_thread(create_as_soon_as_possible, healed, name)
@@ -236,11 +236,11 @@ def test_a_process_that_lost_its_zookeeper_ends(healed: Sandbox, harm: Fault) ->
         assert process.stdin is not None
         assert process.stdout is not None
         assert process.stdout.readline() == "told\n"
-        healed.fault(harm, ZOOKEEPER)
+        healed.inject_fault(harm, ZOOKEEPER)
         try:
             process.stdin.write("leave\n")
             process.stdin.flush()
             assert process.wait(SERVER_PATIENCE_S) == 0
         finally:
             process.kill()
-            healed.fault(Fault.RESUME if harm is Fault.HANG else Fault.RESTART, ZOOKEEPER)
+            healed.inject_fault(Fault.RESUME if harm is Fault.HANG else Fault.RESTART, ZOOKEEPER)

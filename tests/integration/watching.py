@@ -38,7 +38,7 @@ class Watcher:
 
     def wait(self, what: str, *wrong: str) -> ProblemsView:
         """Until these are wrong and nothing else is, as `red broker-missing:3`."""
-        return self.wait_for(what, lambda view: sorted(map(row, view.wrong)) == sorted(wrong))
+        return self.wait_for(what, lambda view: sorted(map(row, view.counted_problems)) == sorted(wrong))
 
     def wait_for(self, what: str, fact: Callable[[ProblemsView], object]) -> ProblemsView:
         """The figures tell what else was wrong on the way."""
@@ -58,7 +58,7 @@ class Watcher:
         return self.view
 
     def _rows(self) -> str:
-        return ", ".join(map(row, self.view.wrong))
+        return ", ".join(map(row, self.view.counted_problems))
 
     @property
     def view(self) -> ProblemsView:
@@ -93,14 +93,14 @@ class Watcher:
 
             def is_same(_: object) -> bool:
                 view = late.feed.picture.problems
-                is_dated = not live_log or not any(problem.is_at_least for problem in view.wrong)
-                is_told = sorted(map(row, view.wrong)) == sorted(wrong)
+                is_dated = not live_log or not any(problem.is_at_least for problem in view.counted_problems)
+                is_told = sorted(map(row, view.counted_problems)) == sorted(wrong)
                 return is_told and is_dated and {*not_known} <= {*view.not_known}
 
             late.wait(is_same)
             picture = late.feed.picture
             assert verdict(picture.snapshot, picture.problems).tone is not Tone.GOOD
-            for problem in picture.problems.wrong:
+            for problem in picture.problems.counted_problems:
                 before = self.view.by_key[problem.key]
                 assert problem.since is not None
                 assert before.since is not None

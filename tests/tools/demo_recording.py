@@ -130,7 +130,7 @@ class Director:
         await asyncio.sleep(max(0.0, self._began + second - time.monotonic()))
 
     async def fault(self, what: Fault, node: str) -> None:
-        await asyncio.to_thread(self._sandbox.fault, what, node)
+        await asyncio.to_thread(self._sandbox.inject_fault, what, node)
 
     def _balance(self) -> None:
         """Every partition is led by its preferred replica again."""

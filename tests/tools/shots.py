@@ -148,7 +148,7 @@ async def kraft_shots(sandbox: Sandbox, studio: Studio) -> None:
     await task_shots(studio)
     # With the only copy of a topic, so that its loss stands before the group that is stuck.
     victim = Librdkafka(sandbox.bootstrap_servers).topic("audit")[0].leader
-    await asyncio.to_thread(sandbox.fault, Fault.KILL, f"broker-{victim}")
+    await asyncio.to_thread(sandbox.inject_fault, Fault.KILL, f"broker-{victim}")
     await studio.until(lambda s: (b := s.broker(victim)) is not None and b.state is BrokerState.MISSING)
     await studio.until(lambda s: s.topics.health.under_replicated > 0)
     await studio.take("overview-broker-missing", "1", after_s=TRAFFIC_S)
@@ -181,7 +181,7 @@ async def all_clusters(servers: str) -> None:
         path.write_text(PROFILES.format(servers=servers, nobody=closed_port()))
         config = read_config(path)
     known = KnownClusters(config)
-    known.follow(config)
+    known.apply_config(config)
     try:
         async with ClustersApp(known, ListPlace()).run_test(size=SIZE) as pilot:
             await save(pilot, "all-clusters", "is missing", STUCK_S)

@@ -26,7 +26,7 @@ async def record(sandbox: Sandbox, admin: AdminClient, path: Path) -> None:
     cluster = target(sandbox.bootstrap_servers, zookeeper=sandbox.zookeeper)
     async with recorded(cluster, path, "zookeeper"):
         await asyncio.sleep(HEALTHY_S)
-        await asyncio.to_thread(sandbox.fault, Fault.KILL, "broker-2")
+        await asyncio.to_thread(sandbox.inject_fault, Fault.KILL, "broker-2")
         await asyncio.sleep(MISSING_S)
 
 

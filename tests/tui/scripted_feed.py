@@ -60,7 +60,7 @@ class ScriptedFeed:
         assert self.on_picture is not None
         self.hear()
         picture = replace(self.picture, **parts, **({} if snapshot is None else {"snapshot": snapshot}))
-        problems = self._problems.look(
+        problems = self._problems.check(
             picture.snapshot, picture.groups, picture.connectors, now=self.clocks.wall()
         )
         self.picture = replace(picture, problems=problems)
@@ -82,7 +82,7 @@ class ScriptedFeed:
     def refresh(self) -> None:
         self.refreshes += 1
 
-    def wish(self) -> None:
+    def retry_now(self) -> None:
         self.wishes += 1
 
     def login_wait_s(self) -> float:

@@ -26,7 +26,7 @@ def test_the_partitions_are_not_called_in_sync() -> None:
 
 
 def test_replication_is_listed_as_unknown() -> None:
-    assert "replicas" in ProblemWatch().look(snapshot(), now=NOW).not_known
+    assert "replicas" in ProblemWatch().check(snapshot(), now=NOW).not_known
 
 
 def test_counts_that_need_replica_lists_are_unknown() -> None:

@@ -7,6 +7,7 @@ from dataclasses import KW_ONLY
 from enum import StrEnum
 from typing import TYPE_CHECKING, Final
 
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
@@ -35,6 +36,7 @@ def _reject_argument(text: str) -> Selection:
     raise NotUnderstood(f"This command does not accept the argument {text!r}.")
 
 
+@method_aliases(is_asked_for="is_required")
 @frozen
 class Argument:
     """The specification of the argument that follows a command on the `:` command line."""
@@ -52,7 +54,7 @@ class Argument:
     """The function that returns the completions for a prefix."""
 
     @property
-    def is_asked_for(self) -> bool:
+    def is_required(self) -> bool:
         """Return whether the command needs this argument to do anything useful."""
         return bool(self.value) and not self.value.startswith("[")
 
@@ -71,6 +73,7 @@ class Where:
     """The step to take on that screen before the command works, such as "Select a topic"."""
 
 
+@method_aliases(spoken="display_name")
 @frozen
 class Command:
     """A console command that runs from a key, the `:` command line or the palette.
@@ -139,6 +142,6 @@ class Command:
         return self.shown or self.keys.split(",")[0]
 
     @property
-    def spoken(self) -> str:
+    def display_name(self) -> str:
         """Return the name used in messages: `:word`, or the quoted title if the command has no word."""
         return f":{self.words[0]}" if self.words else f'"{self.title}"'

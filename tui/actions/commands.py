@@ -120,4 +120,4 @@ def key_text(command: Command, keymap: Mapping[str, str]) -> str:
 def how_to_run(command: Command, keymap: Mapping[str, str]) -> str:
     """Return the key that runs the command, or its `:` word if it has no key."""
     general = BY_NAME.get(command.stands_for, command)
-    return key_text(command, keymap) or key_text(general, keymap) or command.spoken
+    return key_text(command, keymap) or key_text(general, keymap) or command.display_name

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.actions.command_kinds import Command
 from ktui.tui.actions.screen import Screen
@@ -20,6 +21,7 @@ def _no_read_access() -> tuple[Seen, ...]:
     return ()
 
 
+@method_aliases(stand_in="specialized_command")
 @frozen
 class Kind:
     """A type of resource, such as topic or group, with its screens and commands.
@@ -40,7 +42,7 @@ class Kind:
     for_name: Callable[[ClusterSnapshot, str, str], str | None] | None = None
     """The function that picks a command for an unknown word after `:`, given the word and the remaining text."""
 
-    def stand_in(self, command: str) -> Command | None:
+    def specialized_command(self, command: str) -> Command | None:
         """Return this type's version of a generic command, or None if it has none.
 
         For example, `delete` becomes `delete-group` for groups.

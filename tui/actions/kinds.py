@@ -34,7 +34,7 @@ def meant(command: Command, thing: Thing | None, listed: str = "") -> Command:
     list is empty.
     """
     kind = kind_of(thing) or _BY_NAME.get(listed)
-    return command if kind is None else kind.stand_in(command.name) or command
+    return command if kind is None else kind.specialized_command(command.name) or command
 
 
 def thing_at(place: Place | None, picture: ClusterPicture) -> Thing | None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.screen_names import ScreenName
 
@@ -21,6 +22,7 @@ class Place:
     """
 
 
+@method_aliases(has_way_back="can_go_back")
 class PageStack:
     """The navigation history of the console. Opening a numbered screen starts a new history."""
 
@@ -38,7 +40,7 @@ class PageStack:
         return tuple(self._locations)
 
     @property
-    def has_way_back(self) -> bool:
+    def can_go_back(self) -> bool:
         """Return whether there is a previous location."""
         return len(self._locations) > 1
 
@@ -53,7 +55,7 @@ class PageStack:
 
     def back(self) -> Place:
         """Pop the current location, unless it is the only one, and return the new current location."""
-        if self.has_way_back:
+        if self.can_go_back:
             self._locations.pop()
         return self.here
 

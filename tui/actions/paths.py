@@ -22,9 +22,9 @@ def place_at(path: str) -> Place | None:
     if screen is None or not screen.help:
         return None
     if not name:
-        return None if screen.argument.is_asked_for else Place(screen.name)
+        return None if screen.argument.is_required else Place(screen.name)
     try:
-        return None if screen.is_whole else screen.place_of(unquote(name))
+        return None if screen.takes_no_subject else screen.location_for(unquote(name))
     except ValueError:
         return None
 

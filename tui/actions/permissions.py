@@ -81,7 +81,7 @@ def _markdown_lines() -> Iterator[str]:
     for access in SEEING:
         words = tuple(BY_NAME[name].command.words[0] for name in screens_of(access))
         usages = (_format_code_list(words, ":"), _format_code_list(access.shell, "ktui "))
-        yield f"| {access.what} | {access.rights or 'none'} | {usages[0]} | {usages[1]} | {access.without} |"
+        yield f"| {access.what} | {access.permissions_text or 'none'} | {usages[0]} | {usages[1]} | {access.without} |"
     yield ""
     yield "Topic and Group permissions are required on each topic or group that you want to see. An ACL on `*`"
     yield "covers all of them. Read, Write, Delete and Alter imply Describe. AlterConfigs implies DescribeConfigs."

@@ -6,6 +6,7 @@ from typing import Final
 
 from ktui.adapters.acls.model import ResourceKind
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 
@@ -22,6 +23,7 @@ class NeededRight:
         return f"{self.operation.value} on {self.kind.value}"
 
 
+@method_aliases(rights="permissions_text")
 @frozen
 class Seen:
     """A piece of data or a feature that ktui offers, with the permissions that it requires.
@@ -40,7 +42,7 @@ class Seen:
     """A single permission that is sufficient in place of all the others."""
 
     @property
-    def rights(self) -> str:
+    def permissions_text(self) -> str:
         """Return the required permissions as text, such as `Delete on Group and Read on Topic`."""
         required = " and ".join(grant.text for grant in self.needs)
         return required if self.instead is None else f"{required}, or {self.instead.text}"

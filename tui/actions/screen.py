@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, NamedTuple
 
 from ktui.adapters.problems.model import Kind as ProblemKind
+from ktui.aliases import method_aliases
 from ktui.tui.actions.command_kinds import FILTER, NOTHING, Argument, Command, HelpGroup
 from ktui.tui.actions.page_stack import Place
 
@@ -20,6 +21,7 @@ def _always_true(picture: ClusterPicture) -> bool:
     return True
 
 
+@method_aliases(is_whole="takes_no_subject", place_of="location_for")
 class Screen(NamedTuple):
     """The declaration of a console screen: its view class, key, help text, tab and required data."""
 
@@ -69,12 +71,12 @@ class Screen(NamedTuple):
         """Return the name that users see."""
         return self.tab[0] or self.title or self.name
 
-    def place_of(self, text: str) -> Place:
+    def location_for(self, text: str) -> Place:
         """Return the location that the screen's command opens for this argument."""
         return Place(self.name, self.argument.read(text)) if self.named is None else self.named(text)
 
     @property
-    def is_whole(self) -> bool:
+    def takes_no_subject(self) -> bool:
         """Return whether the screen takes no topic, group or broker as its argument."""
         return self.argument.value in (NOTHING.value, FILTER.value)
 

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import field
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeVar
 
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
@@ -39,6 +40,7 @@ class Thing:
 AnyThing = TypeVar("AnyThing", bound=Thing)
 
 
+@method_aliases(one="resource_as")
 @frozen
 class Selection:
     """The topics, partitions or other resource that a command applies to.
@@ -61,7 +63,7 @@ class Selection:
         """Return the first selected topic, or None."""
         return self.topics[0] if self.topics else None
 
-    def one(self, kind: type[AnyThing]) -> AnyThing | None:
+    def resource_as(self, kind: type[AnyThing]) -> AnyThing | None:
         """Return the selected resource if it is an instance of `kind`, or None otherwise."""
         return self.thing if isinstance(self.thing, kind) else None
 
@@ -72,20 +74,26 @@ class Selection:
         return {"topic": self.topic, "topics": self.topics, "partitions": self.partitions, **resource_values}
 
 
+@method_aliases(
+    chosen="current_selection",
+    leads="location_for_command",
+    picture="cluster_state",
+    topic_here="current_topic",
+)
 class Shown(Protocol):
     """The interface through which commands query a view for its selection and cluster state."""
 
     @property
-    def picture(self) -> ClusterPicture:
+    def cluster_state(self) -> ClusterPicture:
         """Return the cluster state that the view displays."""
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the current selection."""
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the selected or displayed topic, or None."""
 
-    def leads(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Place | None:
         """Return the location that a command opens from this view, or None if the view defines none."""
 
 

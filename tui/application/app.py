@@ -18,6 +18,7 @@ from textual.timer import Timer
 from textual.worker import Worker, WorkerState
 
 from ktui.adapters.cluster.model import is_same_but_quorum
+from ktui.aliases import method_aliases
 from ktui.tui.actions.command_kinds import NotUnderstood
 from ktui.tui.actions.page_stack import PageStack, Place
 from ktui.tui.actions.screens import BY_NAME as SCREENS
@@ -81,6 +82,7 @@ def _load_topic_provider() -> type[Provider]:
     return TopicsInPalette
 
 
+@method_aliases(look="update_subscriptions", save_picture="capture_screen", wear="switch_theme")
 class KtuiApp(OpensDialogs, ThemedApp[None]):
     """The Textual application that shows the console for one live or replayed cluster.
 
@@ -107,7 +109,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
     ) -> None:
         super().__init__(settings.look, screen_priority=feed.screen)
         self.state = ConsoleState(feed, settings, player=player, clock=clock, monotonic=monotonic, zone=zone)
-        self.page_stack = PageStack(settings.first_place)
+        self.page_stack = PageStack(settings.initial_location)
         self.dispatch = Dispatch(self)
         self.wants_another_cluster = False
         """Whether the application exited in order to switch clusters."""
@@ -199,19 +201,19 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
             self.show_all()
         elif not picture.is_same(replace(shown, snapshot=picture.snapshot)):
             if arrived.is_only_later:
-                self._redraw_schedule.rest()
+                self._redraw_schedule.mark_idle()
             else:
-                self._redraw_schedule.draw()
+                self._redraw_schedule.mark_drawn()
                 self._redraw_live_values()
         elif self.state.player is not None:
             self.show_header()
 
     def show_all(self) -> None:
         """Redraw the header and the current view after the cluster state or a display option has changed."""
-        self._redraw_schedule.draw()
+        self._redraw_schedule.mark_drawn()
         self.show_header()
         self.pages.view.update_view()
-        self.look()
+        self.update_subscriptions()
 
     def show_header(self, *, with_tabs: bool = True) -> None:
         """Update the header, the browser tab and, if `with_tabs` is set, the tab bar."""
@@ -220,7 +222,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         if self._tab is not None:
             self._tab.follow(surroundings, self.page_stack.here)
         if with_tabs:
-            self.tab_bar.follow(self.state, self.dispatch.offered(), self.page_stack.places)
+            self.tab_bar.update_tabs(self.state, self.dispatch.offered(), self.page_stack.places)
 
     def show_keys(self) -> None:
         """Update the key bar with the keys that currently apply."""
@@ -229,16 +231,16 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
             hints = self.pages.view.FILTER_HINTS if self.filter_bar.is_open else keys.WHILE_COMMANDING
             self.key_bar.show(hints)
             return
-        can_go_back = self.page_stack.has_way_back or self.state.settings.leads_back
-        first = self.pages.view.first_keys()
+        can_go_back = self.page_stack.can_go_back or self.state.settings.leads_back
+        first = self.pages.view.priority_keys()
         keymap, offered = self.state.settings.keymap, self.dispatch.offered()
         self.key_bar.show(keys.bar(offered, keymap, self.size.width, has_way_back=can_go_back, first=first))
 
     @on(OthersInSight)
-    def look(self) -> None:
+    def update_subscriptions(self) -> None:
         """Report to the feed which topics and groups are visible and which topics must retain their history."""
         self._visible_topics.follow(self.pages.view)
-        if remark := self._pins.follow(self.page_stack.places, self.pages.pinned()):
+        if remark := self._pins.follow(self.page_stack.places, self.pages.pinned_topics()):
             self.say(remark)
 
     def tick(self) -> None:
@@ -248,7 +250,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         has_lock_changed = self.state.settings.may_change is not self._may_change
         if has_lock_changed:
             self.show_keys()
-        if self._redraw_schedule.are_due() or has_lock_changed:
+        if self._redraw_schedule.is_due() or has_lock_changed:
             self._redraw_live_values(with_tabs=has_lock_changed)
 
     def _redraw_live_values(self, *, with_tabs: bool = True) -> None:
@@ -256,7 +258,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         self.show_header(with_tabs=with_tabs)
         if not self.state.is_paused:
             self.pages.view.tick()
-        self.look()
+        self.update_subscriptions()
 
     def on_resize(self, event: events.Resize) -> None:
         self.call_after_refresh(self.show_keys)
@@ -266,14 +268,14 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
     async def show_place(self, place: Place) -> None:
         """Close the filter and command bars and display the view for a location."""
         if self.filter_bar.is_open:
-            self.pages.view.keep_filter(self.filter_bar.text if self._has_filter else "")
+            self.pages.view.retain_filter(self.filter_bar.text if self._has_filter else "")
             self.filter_bar.hide()
         self.command_bar.hide()
         await self.pages.show(place, self.page_stack.places)
         self.show_header()
         self.show_keys()
         # The visible rows are known only after the view has its size.
-        self.call_after_refresh(self.look)
+        self.call_after_refresh(self.update_subscriptions)
 
     @on(Go)
     async def _handle_navigate(self, event: Go) -> None:
@@ -302,26 +304,28 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
 
     async def action_run(self, name: str) -> None:
         """Run the named command in response to its key."""
-        self.forget_refusals()
+        self.dismiss_refusals()
         if name == "filter" and not self._has_filter:
             # Open the bar anyway. Otherwise the letters typed next would run as commands.
             self.refuse("This screen has no filter.")
             self.open_filter()
         else:
             await self.dispatch.run(name)
-        self.look()
+        self.update_subscriptions()
 
     @property
     def _has_filter(self) -> bool:
         """Return whether the current view supports filtering."""
-        return "filter" in self.pages.view.offers()
+        return "filter" in self.pages.view.offered_commands()
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Disable command keys while the user is typing, a dialog is open or the command does not apply."""
         if action == "run":
             is_typing = self.filter_bar.is_open or self.command_bar.is_open
             name = str(parameters[0])
-            return not (is_typing or self.has_dialog) and (name == "filter" or self.dispatch.hears(name))
+            return not (is_typing or self.has_dialog) and (
+                name == "filter" or self.dispatch.handles_key(name)
+            )
         return action != "command_palette" or not self.has_dialog
 
     def action_interrupt(self) -> None:
@@ -339,9 +343,9 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         self.wants_another_cluster = True
         self.exit()
 
-    def wear(self, theme: str) -> None:
+    def switch_theme(self, theme: str) -> None:
         """Apply a theme and show how to make it permanent."""
-        self.put_on(theme)
+        self.apply_theme(theme)
         self.remark(f'Theme: {theme}. To keep it, set theme = "{theme}" in config.toml.')
 
     def show_help(self) -> None:
@@ -358,7 +362,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         )
         self.push_screen(HelpScreen(lines, SCREENS[self.page_stack.here.screen].label))
 
-    def save_picture(self) -> None:
+    def capture_screen(self) -> None:
         """Save the screen as SVG and text files, and report the result."""
         self.remark(save_picture(self, self.page_stack.here.screen, self.state.now()))
 
@@ -398,7 +402,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
     def _handle_filter_changed(self, event: FilterBar.FilterChanged) -> None:
         """Preview the filter on the view while the user types."""
         if self._filtered_view.is_shown and self._has_filter:
-            self._filtered_view.try_filter(event.text)
+            self._filtered_view.preview_filter(event.text)
 
     @on(FilterBar.FilterClosed)
     def _handle_filter_closed(self, event: FilterBar.FilterClosed) -> None:

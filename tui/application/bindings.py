@@ -39,7 +39,7 @@ def palette(dispatch: Dispatch) -> Iterator[SystemCommand]:
         if command.name in offered:
             yield palette_entry(dispatch, command)
     for name in OWN_THEMES:
-        yield SystemCommand(f"theme {name}", "switch to this theme", dispatch.wearer(name))
+        yield SystemCommand(f"theme {name}", "switch to this theme", dispatch.make_theme_callback(name))
 
 
 def palette_entry(dispatch: Dispatch, command: Command, *, is_offered: bool = True) -> SystemCommand:
@@ -48,13 +48,13 @@ def palette_entry(dispatch: Dispatch, command: Command, *, is_offered: bool = Tr
     If the command is not offered here, the entry explains why or leads to the command's screen.
     """
     key = how_to_run(command, dispatch.keymap)
-    shortcuts = ", ".join(dict.fromkeys((key, command.spoken)))
+    shortcuts = ", ".join(dict.fromkeys((key, command.display_name)))
     title = f"{command.title}  ({shortcuts})"
     if not is_offered:
         return SystemCommand(
-            title, f"{command.help} ({dispatch.availability(command)})", dispatch.guide(command)
+            title, f"{command.help} ({dispatch.availability(command)})", dispatch.make_guide_callback(command)
         )
-    if command.argument.is_asked_for and not command.keys:
+    if command.argument.is_required and not command.keys:
         title = f"{command.title} {command.argument.value}  ({shortcuts})"
-        return SystemCommand(title, command.help, dispatch.typer(f"{command.words[0]} "))
-    return SystemCommand(title, command.help, dispatch.starter(command.name))
+        return SystemCommand(title, command.help, dispatch.make_prompt_callback(f"{command.words[0]} "))
+    return SystemCommand(title, command.help, dispatch.make_run_callback(command.name))

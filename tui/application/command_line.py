@@ -66,7 +66,9 @@ def _resolve(word: str, argument: str) -> tuple[Command, str]:
         raise NotUnderstood(
             f"{word!r} is ambiguous: it matches {', '.join(candidates)}. Press tab to complete it."
         )
-    similar = " or ".join(result.command.spoken for result in search(f"{word} {argument}")[:_MAX_SUGGESTIONS])
+    similar = " or ".join(
+        result.command.display_name for result in search(f"{word} {argument}")[:_MAX_SUGGESTIONS]
+    )
     advice = f"Did you mean {similar}?" if similar else "Press ctrl+p to search all commands."
     raise NotUnderstood(f"Unknown command {word!r}. {advice}")
 

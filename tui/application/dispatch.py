@@ -7,6 +7,7 @@ from typing import Protocol
 
 from textual.theme import BUILTIN_THEMES
 
+from ktui.aliases import method_aliases
 from ktui.tui.actions.command_kinds import NotUnderstood
 from ktui.tui.actions.commands import BY_NAME, Command
 from ktui.tui.actions.kinds import meant
@@ -31,6 +32,7 @@ from ktui.tui.text.formats import size_in_words
 from ktui.widgets.bars.command_bar import CommandBar
 
 
+@method_aliases(save_picture="capture_screen", turn_lock="toggle_lock", wear="switch_theme")
 class Host(Protocol):
     """The interface that the command dispatcher requires of the application."""
 
@@ -65,9 +67,9 @@ class Host(Protocol):
     def refuse(self, sentence: str) -> None:
         """Show an error notification that explains why a command did not run."""
 
-    def wear(self, theme: str) -> None: ...
+    def switch_theme(self, theme: str) -> None: ...
     def copy_to_clipboard(self, text: str) -> None: ...
-    def save_picture(self) -> None: ...
+    def capture_screen(self) -> None: ...
     def leave(self, code: int) -> None:
         """Exit the application with the given code."""
 
@@ -77,13 +79,19 @@ class Host(Protocol):
     def action_suspend_process(self) -> None: ...
     def simulate_key(self, key: str) -> None: ...
 
-    def turn_lock(self) -> None:
+    def toggle_lock(self) -> None:
         """Lock changes, or open the dialog that unlocks them."""
 
     def open_change(self, command: Command, chosen: Selection) -> None:
         """Open the dialog for a change to the selection."""
 
 
+@method_aliases(
+    hears="handles_key",
+    starter="make_run_callback",
+    typer="make_prompt_callback",
+    wearer="make_theme_callback",
+)
 class Dispatch:
     """A dispatcher that runs console commands from keys, the palette and the command line."""
 
@@ -107,14 +115,14 @@ class Dispatch:
             "slower": lambda: self._change_pace(PACE_STEP),
             "faster": lambda: self._change_pace(1 / PACE_STEP),
             "scale": self._toggle_shared_scale,
-            "history": lambda: self.go(host.pages.view.history_here() or host.page_stack.here),
+            "history": lambda: self.go(host.pages.view.history_location() or host.page_stack.here),
             "copy": self._copy_selection,
             "put-off": self._snooze_problem,
             "export": self._export,
             **replay_handlers(lambda: host.state),
             "earlier": self._open_recording,
-            "lock": host.turn_lock,
-            "theme": lambda: host.wear(next_theme(host.theme)),
+            "lock": host.toggle_lock,
+            "theme": lambda: host.switch_theme(next_theme(host.theme)),
         }
 
     def offered(self) -> frozenset[str]:
@@ -125,13 +133,13 @@ class Dispatch:
     def keymap(self) -> Mapping[str, str]:
         return self._host.state.settings.keymap
 
-    def hears(self, name: str) -> bool:
+    def handles_key(self, name: str) -> bool:
         """Return whether the command's key is active: it runs the command or explains why that is not allowed."""
         return is_heard(self._host, BY_NAME[name])
 
     async def run(self, name: str) -> None:
         """Run a command from its key or the palette, or show why it cannot run."""
-        self._host.pages.view.select_for(name)
+        self._host.pages.view.select_row_for(name)
         reason = why_not(self._host, BY_NAME[name])
         if reason is not None:
             self._host.refuse(reason)
@@ -156,7 +164,7 @@ class Dispatch:
         elif name in self._handlers:
             if (waiting := self._handlers[name]()) is not None:
                 await waiting
-        elif command.argument.is_asked_for:
+        elif command.argument.is_required:
             self._open_command_bar(f"{command.words[0]} ")
         else:
             self._host.pages.view.run_command(name)
@@ -173,7 +181,7 @@ class Dispatch:
         place = Place(name)
         return self._last_locations.get(name, place) if self._host.page_stack.here == place else place
 
-    def starter(self, name: str) -> Callable[[], Awaitable[None]]:
+    def make_run_callback(self, name: str) -> Callable[[], Awaitable[None]]:
         """Create a palette callback that later runs the command on the current selection."""
         command = BY_NAME[name]
         uses_selection = command.changes_cluster and (command.is_local or command.needs_topic)
@@ -201,7 +209,7 @@ class Dispatch:
             return f"{reason[0].lower()}{reason[1:]}".partition(". ")[0].removesuffix(".")
         return "not available here" if command.where is None else f"in {SCREENS[command.where.screen].label}"
 
-    def guide(self, command: Command) -> Callable[[], Awaitable[None]]:
+    def make_guide_callback(self, command: Command) -> Callable[[], Awaitable[None]]:
         """Create a palette callback that guides the user to a command that is not offered here.
 
         The callback never runs the command.
@@ -222,13 +230,13 @@ class Dispatch:
 
         return show_guidance
 
-    def typer(self, text: str) -> Callable[[], None]:
+    def make_prompt_callback(self, text: str) -> Callable[[], None]:
         """Create a callback that opens the command bar with this text filled in."""
         return lambda: self._open_command_bar(text)
 
-    def wearer(self, theme: str) -> Callable[[], None]:
+    def make_theme_callback(self, theme: str) -> Callable[[], None]:
         """Create a callback that switches to this theme."""
-        return lambda: self._host.wear(theme)
+        return lambda: self._host.switch_theme(theme)
 
     async def run_typed(self, order: ParsedCommand) -> None:
         """Run a command from the command line with its argument. Raises CommandError if it cannot run."""
@@ -237,20 +245,20 @@ class Dispatch:
             command = BY_NAME["earlier"]
         # A word without a target of its own acts on the selection, exactly as its key does.
         is_like_key = command.needs_selection or not (
-            command.changes_cluster or command.name in SCREENS or command.argument.is_asked_for
+            command.changes_cluster or command.name in SCREENS or command.argument.is_required
         )
         if is_like_key:
-            self._host.pages.view.select_for(command.name)
+            self._host.pages.view.select_row_for(command.name)
         reason = (why_not if is_like_key else why_never)(self._host, command)
         if reason is not None:
             raise NotUnderstood(reason)
         match command.name:
             case "quit":
                 self._host.leave(0)
-            case name if argument and name in SCREENS and not SCREENS[name].is_whole:
-                await self.go(SCREENS[name].place_of(argument))
+            case name if argument and name in SCREENS and not SCREENS[name].takes_no_subject:
+                await self.go(SCREENS[name].location_for(argument))
             case "theme" if argument:
-                self._host.wear(theme_named(argument))
+                self._host.switch_theme(theme_named(argument))
             case "seek":
                 self._host.remark(seek(self._host.state, argument))
             case "earlier":
@@ -261,8 +269,8 @@ class Dispatch:
                 self._host.pages.view.set_filter(argument)
             case "put-off":
                 self._snooze_problem(argument)
-            case _ if command.is_local and command.argument.is_asked_for:
-                self._host.remark(self._host.pages.view.run_typed(command.name, argument))
+            case _ if command.is_local and command.argument.is_required:
+                self._host.remark(self._host.pages.view.run_with_argument(command.name, argument))
             case _:
                 await self._execute(command.name)
                 if argument:
@@ -290,12 +298,12 @@ class Dispatch:
         if view.filter_text and not is_filter_of_place:
             view.set_filter("")
             self._host.show_keys()
-        elif self._host.page_stack.has_way_back:
+        elif self._host.page_stack.can_go_back:
             await self._host.show_place(self._host.page_stack.back())
 
     async def _quit(self) -> None:
         """Go back if possible. Otherwise, leave a nested replay or exit the application."""
-        if self._host.page_stack.has_way_back:
+        if self._host.page_stack.can_go_back:
             await self._host.show_place(self._host.page_stack.back())
         elif self._host.state.settings.leads_back:
             self._host.leave_for_another()
@@ -345,7 +353,7 @@ class Dispatch:
         """
         if self._host.state.player is None and self._host.state.newest.reaches_other_cluster:
             self._host.state.feed.submit(lambda cluster: cluster.switch_to_replacement())
-        self._host.state.feed.wish()
+        self._host.state.feed.retry_now()
         self._host.state.refresh()
         self._host.remark("Refreshing.")
 
@@ -359,7 +367,7 @@ class Dispatch:
     def _change_pace(self, factor: float) -> None:
         """Scale the replay speed, the view's own rate or the refresh interval. A factor above 1 slows it down."""
         if self._host.state.player is not None:
-            speed = self._host.state.player.play_at(1 / factor)
+            speed = self._host.state.player.scale_speed(1 / factor)
             self._host.remark(f"Replay speed: {speed:g}x.")
             return
         message = self._host.pages.view.change_pace(factor)
@@ -371,7 +379,7 @@ class Dispatch:
 
     def _copy_selection(self) -> None:
         """Copy the view's selected text to the clipboard and confirm it."""
-        text = self._host.pages.view.copied_text()
+        text = self._host.pages.view.clipboard_text()
         if text:
             self._host.copy_to_clipboard(text)
             self._host.remark(copied_words(text))
@@ -385,7 +393,7 @@ class Dispatch:
         if (reason := why_not(self._host, BY_NAME["put-off"])) is not None:
             raise NotUnderstood(reason)
         if duration:
-            self._host.remark(self._host.pages.view.run_typed("put-off", duration))
+            self._host.remark(self._host.pages.view.run_with_argument("put-off", duration))
         else:
             self._host.pages.view.run_command("put-off")
         self._host.show_all()
@@ -393,28 +401,28 @@ class Dispatch:
     def _export(self) -> None:
         """Run the view's own export if it has one, or else save a screenshot."""
         view = self._host.pages.view
-        if "export" in view.offers():
+        if "export" in view.offered_commands():
             view.run_command("export")
         else:
-            self._host.save_picture()
+            self._host.capture_screen()
 
     def _open_change_dialog(self, command: Command, argument: str = "") -> None:
         """Open the dialog for a change to the resource named in the argument, or else to the selection."""
         selection = command.argument.about(argument) if argument else self._current_selection(command)
         if selection == Selection() and command.argument.needed:
-            raise NotUnderstood(f"{command.spoken} requires {command.argument.needed}.")
+            raise NotUnderstood(f"{command.display_name} requires {command.argument.needed}.")
         self._host.open_change(meant(command, selection.thing, selection.listed), selection)
 
     def _current_selection(self, command: Command) -> Selection:
         """Return the selection in the current view that the command applies to."""
         view = self._host.pages.view
-        if command.needs_topic and (topic := view.topic_here()) is not None:
-            chosen = view.chosen()
+        if command.needs_topic and (topic := view.current_topic()) is not None:
+            chosen = view.current_selection()
             is_topic_command = (
                 meant(command, chosen.thing, chosen.listed) is command and not command.stands_for
             )
             return Selection(topics=(topic,)) if is_topic_command else chosen
-        return view.chosen_for(command.name) if command.is_local else Selection()
+        return view.selection_for_command(command.name) if command.is_local else Selection()
 
 
 def copied_words(text: str) -> str:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
+from ktui.aliases import method_aliases
+
 FRESH_S: Final = 0.95
 """The minimum age of the screen before it is redrawn only because time has passed or the controllers' log has grown.
 """
@@ -12,6 +14,7 @@ CALM_S: Final = 1.95
 """The minimum age of the screen before such a redraw while the cluster is idle."""
 
 
+@method_aliases(are_due="is_due", draw="mark_drawn", rest="mark_idle")
 class DrawnSeconds:
     """A schedule that decides when to redraw time-dependent text, less often while the cluster is idle."""
 
@@ -20,15 +23,15 @@ class DrawnSeconds:
         self._drawn_at = -FRESH_S
         self._is_idle = False
 
-    def draw(self) -> None:
+    def mark_drawn(self) -> None:
         """Record that the screen is being redrawn now, and leave idle mode."""
         self._drawn_at, self._is_idle = self._clock(), False
 
-    def rest(self) -> None:
+    def mark_idle(self) -> None:
         """Record that an update arrived in which only the time had changed."""
         self._is_idle = True
 
-    def are_due(self) -> bool:
+    def is_due(self) -> bool:
         """Return whether this tick should redraw.
 
         A redraw also ends idle mode, so the normal interval applies again if updates stop arriving.
@@ -36,5 +39,5 @@ class DrawnSeconds:
         if self._clock() - self._drawn_at < (CALM_S if self._is_idle else FRESH_S):
             return False
         if self._is_idle:
-            self.draw()
+            self.mark_drawn()
         return True

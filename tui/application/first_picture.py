@@ -88,10 +88,11 @@ class FirstPicture:
         topics, width = picture.snapshot.topics, self._columns - SCROLLBAR
         spark_width = IN_TABLES.at(self._columns)
         look = replace(
-            TopicLook.at(picture.snapshot, picture.problems), rates=RateLook(spark_width=spark_width)
+            TopicLook.from_snapshot(picture.snapshot, picture.problems),
+            rates=RateLook(spark_width=spark_width),
         )
         rows, column = TopicRows(first_topics(topics), look), first_order(topics)
-        placed = lay_out(columns(spark_width, Held.by(picture.snapshot)), width - GUTTER)
+        placed = lay_out(columns(spark_width, Held.from_snapshot(picture.snapshot)), width - GUTTER)
         yield title(rows.count, len(topics) if rows.count == len(topics) else None)
         yield (header_line(placed, (column, column in GREATEST_FIRST)),)
         for number in range(min(rows.count, self._rows - TOP - BOTTOM - 2)):

@@ -62,7 +62,7 @@ class Heartbeat:
         if not self._app.is_headless and terminal.is_lost():
             terminal.abandon()
         now = time.monotonic()
-        self._throttle.judge(now - self._due_at)
+        self._throttle.record_lag(now - self._due_at)
         self._due_at = now + PERIOD_S
         self._app.tick()
 

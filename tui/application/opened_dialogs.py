@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, cast
 from textual import events
 from textual.worker import Worker
 
+from ktui.aliases import method_aliases
 from ktui.tui.actions.command_kinds import Command
 from ktui.tui.actions.selected import Selection
 from ktui.tui.application.sentences import SpeakingApp
@@ -17,6 +18,7 @@ if TYPE_CHECKING:
     from ktui.tui.dialogs.host import DialogHost
 
 
+@method_aliases(opens_no_more="release_keys", turn_lock="toggle_lock")
 class OpensDialogs(KeysInOrder[Any], SpeakingApp):
     """An application mixin that opens dialogs in a worker and buffers keystrokes until the dialog appears."""
 
@@ -33,7 +35,7 @@ class OpensDialogs(KeysInOrder[Any], SpeakingApp):
 
         self._start_dialog_worker(open_change(cast("DialogHost", self), command, chosen), command.name)
 
-    def turn_lock(self) -> None:
+    def toggle_lock(self) -> None:
         """Start a worker that locks changes or opens the dialog to unlock them."""
         from ktui.tui.dialogs.unlock import turn_lock
 
@@ -43,7 +45,7 @@ class OpensDialogs(KeysInOrder[Any], SpeakingApp):
         """Run a coroutine that opens dialogs in a worker, and track it so that keys are buffered."""
         self._opening = self.run_worker(work, group=group, exit_on_error=False)
 
-    def opens_no_more(self) -> None:
+    def release_keys(self) -> None:
         """Stop buffering keys and send them to the page again. The dialog worker calls this when no more
         dialogs follow.
         """
@@ -58,7 +60,7 @@ class OpensDialogs(KeysInOrder[Any], SpeakingApp):
     async def on_event(self, event: events.Event) -> None:
         """Let escape cancel a dialog that is slow to open, and discard the keys buffered for it."""
         is_escape = isinstance(event, events.Key) and event.key == "escape" and not event.is_forwarded
-        if is_escape and self._opening is not None and self.holds_keys() and self.forget_text():
+        if is_escape and self._opening is not None and self.holds_keys() and self.discard_queued_text():
             self._opening.cancel()
             self._opening = None
             self.remark("Cancelled.")

@@ -64,7 +64,11 @@ class CommandsInPalette(Provider):
         for name in OWN_THEMES:
             if query.casefold() in (title := f"theme {name}"):
                 yield Hit(
-                    0.6, Content(title), host.dispatch.wearer(name), text=title, help="switch to this theme"
+                    0.6,
+                    Content(title),
+                    host.dispatch.make_theme_callback(name),
+                    text=title,
+                    help="switch to this theme",
                 )
 
 

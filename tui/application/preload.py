@@ -36,5 +36,5 @@ def load_behind(screen: ScreenPriority) -> None:
 
 def _import_modules(screen: ScreenPriority) -> None:
     """Import each module to preload, giving way to the UI between imports."""
-    for name in screen.before_each(MODULES):
+    for name in screen.iterate(MODULES):
         importlib.import_module(name)

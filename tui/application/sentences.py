@@ -9,6 +9,7 @@ from typing import Any, Final
 from textual.app import App
 from textual.notifications import Notification
 
+from ktui.aliases import method_aliases
 from ktui.tui.text.sanitise import safe
 
 SHOWN_S: Final = 5.0
@@ -20,6 +21,7 @@ UNFINISHED: Final = "▲ Needs attention"
 """The title for a change that was applied but did not have the intended result."""
 
 
+@method_aliases(forget_refusals="dismiss_refusals", saying="progress_notification")
 class SpeakingApp(App[Any]):
     """A Textual application that shows notifications without duplicating one that is still visible."""
 
@@ -32,7 +34,7 @@ class SpeakingApp(App[Any]):
             self.notify(text, timeout=SHOWN_S, markup=False)
 
     @contextmanager
-    def saying(self, sentence: str) -> Iterator[None]:
+    def progress_notification(self, sentence: str) -> Iterator[None]:
         """Show a notification for the duration of the `with` block."""
         text = safe(sentence)
         self.notify(text, timeout=KEPT_S if hasattr(self, "_unnotify") else SHOWN_S, markup=False)
@@ -63,12 +65,12 @@ class SpeakingApp(App[Any]):
         """
         text = safe(sentence)
         if not self._is_notification_visible(text):
-            self.forget_refusals(younger_too=True)
+            self.dismiss_refusals(younger_too=True)
             timeout_s = KEPT_S if hasattr(self, "_unnotify") else 2 * SHOWN_S
             title = UNFINISHED if was_made else REFUSED
             self.notify(text, title=title, severity="error", timeout=timeout_s, markup=False)
 
-    def forget_refusals(self, *, younger_too: bool = False) -> None:
+    def dismiss_refusals(self, *, younger_too: bool = False) -> None:
         """Dismiss the refusals and non-error notifications that have been visible long enough to be read.
 
         With `younger_too`, dismiss recent refusals as well.

@@ -19,7 +19,7 @@ class VisibleTopics:
         """Report the view's visible topics and groups to the feed if they have changed. No groups are requested
         while paused.
         """
-        topics = frozenset(view.looked_at())
+        topics = frozenset(view.visible_topics())
         if topics != self._topics:
             self._topics = topics
             self._state.feed.look_at(topics)

@@ -40,7 +40,7 @@ def leads_to(shown: Shown, command: Command) -> Place | None:
 
 def offered(shown: Shown) -> frozenset[str]:
     """Return the names of the commands that can run in the current context."""
-    offers = shown.pages.view.offers()
+    offers = shown.pages.view.offered_commands()
     return frozenset(
         command.name
         for command in COMMANDS
@@ -50,12 +50,14 @@ def offered(shown: Shown) -> frozenset[str]:
 
 def why_not(shown: Shown, command: Command) -> str | None:
     """Return the reason that the command cannot run in the current context, or None if it can."""
-    return why_never(shown, command) or _inapplicable_reason(shown, command, shown.pages.view.offers())
+    return why_never(shown, command) or _inapplicable_reason(
+        shown, command, shown.pages.view.offered_commands()
+    )
 
 
 def is_heard(shown: Shown, command: Command) -> bool:
     """Return whether the command's key is active: it runs the command or explains why that is not allowed."""
-    is_here = _inapplicable_reason(shown, command, shown.pages.view.offers()) is None
+    is_here = _inapplicable_reason(shown, command, shown.pages.view.offered_commands()) is None
     return is_here and _unsupported_reason(shown, command) is None
 
 
@@ -74,7 +76,7 @@ def _unsupported_reason(shown: Shown, command: Command) -> str | None:
     if command.name == "earlier" and terminal.is_served():
         return "Recordings are not available in the web view."
     if not is_replay and command.in_replay:
-        return f"{command.spoken} works only in a replay."
+        return f"{command.display_name} works only in a replay."
     if command.name == "lock" and settings.is_read_only:
         return READ_ONLY
     if command.name == "clusters" and not settings.can_switch:
@@ -98,7 +100,7 @@ def _inapplicable_reason(shown: Shown, command: Command, offers: frozenset[str])
     """Return the reason that the command does not apply to the current view or selection, or None if it applies."""
     is_missing = (
         (command.is_local and command.name not in offers)
-        or (command.needs_topic and shown.pages.view.topic_here() is None)
+        or (command.needs_topic and shown.pages.view.current_topic() is None)
         or (command.leads is not None and not _changes_location(shown, command))
     )
     return not_here(shown, command) if is_missing else None
@@ -106,19 +108,19 @@ def _inapplicable_reason(shown: Shown, command: Command, offers: frozenset[str])
 
 def not_here(shown: Shown, command: Command) -> str:
     """Return a message that says the command is not available here and where to find it."""
-    message, where = f"{command.spoken} is not available here.", command.where
+    message, where = f"{command.display_name} is not available here.", command.where
     if where is None:
         return message
     if where.screen == shown.page_stack.here.screen:
         return f"{message} {where.first_step} first." if where.first_step else message
     step = f" and {where.first_step[0].lower()}{where.first_step[1:]}" if where.first_step else ""
-    return f"{message} Go to {SCREENS[where.screen].command.spoken}{step}."
+    return f"{message} Go to {SCREENS[where.screen].command.display_name}{step}."
 
 
 def instructions(command: Command, keymap: Mapping[str, str]) -> str:
     """Return a message that explains how to run the command on the screen that offers it."""
     how = how_to_run(command, keymap)
-    action = f"{'type' if how == command.spoken else 'press'} {how} to {command.help}."
+    action = f"{'type' if how == command.display_name else 'press'} {how} to {command.help}."
     if command.where is not None and command.where.first_step:
         return f"{command.where.first_step}, then {action}"
     return f"{action[0].upper()}{action[1:]}"

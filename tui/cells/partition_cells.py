@@ -11,6 +11,7 @@ from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import NO_LEADER, Partition
 from ktui.adapters.cluster.topics import Topic
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.text.formats import UNKNOWN, ids
 from ktui.tui.text.words import CLASS_TONE, CLASS_WORD, NOT_LOADED_WORD
@@ -31,6 +32,7 @@ class ChangedPart(StrEnum):
     EPOCH = "epoch"
 
 
+@method_aliases(of="from_brokers")
 @frozen
 class BrokerStates:
     """The broker liveness and leader candidates needed to describe partitions. `up` is None if liveness is unknown."""
@@ -40,13 +42,13 @@ class BrokerStates:
     """The brokers that may lead the partitions that have an empty ISR."""
 
     @staticmethod
-    def in_snapshot(snapshot: ClusterSnapshot) -> BrokerStates:
+    def from_snapshot(snapshot: ClusterSnapshot) -> BrokerStates:
         """Build the broker states and leader candidates from a cluster snapshot."""
-        states = BrokerStates.of(snapshot.brokers, is_loaded=snapshot.brokers_loaded)
+        states = BrokerStates.from_brokers(snapshot.brokers, is_loaded=snapshot.brokers_loaded)
         return replace(states, candidates=snapshot.leader_candidates)
 
     @staticmethod
-    def of(brokers: Collection[Broker], *, is_loaded: bool) -> BrokerStates:
+    def from_brokers(brokers: Collection[Broker], *, is_loaded: bool) -> BrokerStates:
         """Build the states from a list of brokers. Liveness is unknown unless `is_loaded` is set."""
         if not is_loaded:
             return BrokerStates()
@@ -57,13 +59,14 @@ class BrokerStates:
         return self.up is not None and broker not in self.up
 
 
+@method_aliases(of="for_partition")
 @frozen
 class RecentChanges:
     """The partition attributes that changed recently, keyed by topic name and partition index."""
 
     parts: Mapping[tuple[str, int], frozenset[ChangedPart]] = field(default_factory=dict)
 
-    def of(self, topic: str, index: int) -> frozenset[ChangedPart]:
+    def for_partition(self, topic: str, index: int) -> frozenset[ChangedPart]:
         """Return the attributes of one partition that changed recently."""
         return self.parts.get((topic, index), frozenset())
 

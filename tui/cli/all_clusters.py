@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
+from ktui.aliases import method_aliases
 from ktui.tui.cli.exits import failed_unexpectedly
 from ktui.tui.cli.target import NO_ADDRESS, OF_ONE_CLUSTER, is_typed, target_of
 from ktui.tui.profiles.config import Config, read_config
@@ -31,6 +32,13 @@ _PROFILE_OVERRIDES: Final = (
 )
 
 
+@method_aliases(
+    after="choose_next",
+    feed_of="existing_feed",
+    first="choose_first",
+    opened="mark_opened",
+    running="stoppable_for",
+)
 class AllClusters:
     """A coordinator that shows the cluster list between consoles and hands feeds over to them.
 
@@ -50,7 +58,7 @@ class AllClusters:
         self._has_options |= given["live_log"] is False or is_typed("timeout_s")
         """Whether some were typed that count for the first cluster only, and no other was opened yet."""
 
-    def first(self) -> ConnectionConfig:
+    def choose_first(self) -> ConnectionConfig:
         """Prompt for the first cluster when the command line specifies none.
 
         The simple picker replaces the cluster list for `--via`, because the list would bypass the tunnel. It
@@ -65,16 +73,16 @@ class AllClusters:
             else self._picker(None)
         )
 
-    def feed_of(self, target: ConnectionConfig) -> Feed | None:
+    def existing_feed(self, target: ConnectionConfig) -> Feed | None:
         """Return the feed that already polls the target, or None if there is none."""
-        return None if self._known is None else self._known.feed_of(target)
+        return None if self._known is None else self._known.find_feed(target)
 
-    def opened(self, feed: Feed, address: str) -> None:
+    def mark_opened(self, feed: Feed, address: str) -> None:
         """Record that a console is about to show the cluster of this feed."""
         if self._known is not None:
             self._lend_to_console(self._known, feed, address)
 
-    def after(self, feed: Feed, address: str) -> ConnectionConfig:
+    def choose_next(self, feed: Feed, address: str) -> ConnectionConfig:
         """Prompt for the next cluster after the user has left a console to switch clusters."""
         current, message = feed.cluster.target, ""
         try:
@@ -90,7 +98,7 @@ class AllClusters:
         self._open = None
         return self._choose_from_list(config, current, message)
 
-    def running(self, feed: Feed) -> terminal.Stoppable:
+    def stoppable_for(self, feed: Feed) -> terminal.Stoppable:
         """Return the object to stop when the console exits the program: all known clusters, or only this feed."""
         return self._known or feed
 
@@ -115,7 +123,7 @@ class AllClusters:
         terminal.prepare()
         terminal.favour_the_screen()
         known = self._known_clusters(config)
-        known.follow(config)
+        known.apply_config(config)
         while True:
             action, message = self._run_list_app(known, has_way_back=current is not None, message=message), ""
             try:
@@ -124,7 +132,7 @@ class AllClusters:
                         # Validate it now, because an error in the first console would exit the program.
                         _read_valid_config()
                     return target
-                known.follow(_read_valid_config())
+                known.apply_config(_read_valid_config())
             except ConfigError as error:
                 message = str(error)
 
@@ -168,7 +176,7 @@ class AllClusters:
                     self._list_position.chosen, self._list_position.filter = target.name, ""
             case ChooseOther():
                 chosen = choose_besides(self._effective_options())
-                known.follow(_read_valid_config())
+                known.apply_config(_read_valid_config())
                 return chosen
             case _:
                 return self._previous_target(known, current)

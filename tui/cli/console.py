@@ -43,7 +43,7 @@ def console(given: dict[str, Any]) -> int:
     if not has_address(target):
         if terminal.refusal() is not None:
             require_address(target)
-        target = ask(None) if switcher is None else switcher.first()
+        target = ask(None) if switcher is None else switcher.choose_first()
     if given.get("schema_registry"):
         from ktui.adapters.records.decoding.schemas import checked_address
 
@@ -110,11 +110,11 @@ def run_console(
             target.via.log_in()
         is_topic_list = screen == "topics" and topic is None
         with first_frame(display_name, "connecting…", charset_for(config.wants_ascii)), kept(MANY):
-            feed = (others and others.feed_of(target)) or _start_feed(
+            feed = (others and others.existing_feed(target)) or _start_feed(
                 target, display_name, config, has_topics=is_topic_list
             )
             if others is not None:
-                others.opened(feed, address_of(target))
+                others.mark_opened(feed, address_of(target))
 
             from ktui.tui.application.app import KtuiApp
 
@@ -129,10 +129,14 @@ def run_console(
         app.state.take(feed.picture)  # Include the state received so far in the first frame.
         app = run_with_its_past(app)
         if app.failure is not None or ask is None or not app.wants_another_cluster:
-            leave_console(app, feed if others is None else others.running(feed))
+            leave_console(app, feed if others is None else others.stoppable_for(feed))
         if others is None:
             feed.stop()
-        target, screen, topic = others.after(feed, address_of(target)) if others else ask(target), None, None
+        target, screen, topic = (
+            others.choose_next(feed, address_of(target)) if others else ask(target),
+            None,
+            None,
+        )
 
 
 def _start_feed(target: ConnectionConfig, name: str, config: Config, *, has_topics: bool) -> Feed:

@@ -12,11 +12,13 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.common import daemon_thread
+from ktui.aliases import method_aliases
 
 LOOK_S: Final = 0.5
 _STDOUT_FD: Final = 1
 
 
+@method_aliases(gone="wait_closed")
 class Output:
     """An asynchronous writer for standard output.
 
@@ -34,7 +36,7 @@ class Output:
         if isinstance(outcome, Exception):
             raise outcome
 
-    async def gone(self) -> None:
+    async def wait_closed(self) -> None:
         """Wait until the reader closes the pipe, even if there is nothing to write."""
         while True:
             if not is_read():

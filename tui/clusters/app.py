@@ -192,7 +192,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         """Collect the current summary of every cluster and redraw the list."""
         self._is_refresh_pending = False
         now = time.time()
-        self._facts = replace(self._facts, everything=self._known.glances(now), now=now)
+        self._facts = replace(self._facts, everything=self._known.summaries(now), now=now)
         self._redraw()
 
     def _redraw(self) -> None:
@@ -204,7 +204,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         )
         names = [summary.name for summary in shown]
         selected = list_state.chosen if list_state.chosen in names else next(iter(names), None)
-        hidden_count = len(self._known.left_out)
+        hidden_count = len(self._known.hidden_profiles)
         remarks = (
             list_state.filter and f"/{safe(list_state.filter)}",
             list_state.order,
@@ -329,7 +329,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         Many profiles may share an account, which too many failed attempts would lock.
         """
         for name, cluster in self._known.by_name.items():
-            cluster.ask_again(with_login=name == self._facts.selected)
+            cluster.refresh(with_login=name == self._facts.selected)
         self.remark("Refreshing all clusters.")
 
     def action_copy(self) -> None:

@@ -63,7 +63,7 @@ class ClusterBoard(Widget):
     def notify_style_update(self) -> None:
         """Drop the cached tone styles when the theme changes."""
         super().notify_style_update()
-        self._tones.forget()
+        self._tones.invalidate()
 
     def on_resize(self) -> None:
         self.post_message(self.Resized())

@@ -84,7 +84,7 @@ def hours(times: Times, now: float, width: int) -> str:
     )
     text = ""
     for cell in range(width - len("00:00") + 1):
-        before, after = (times.moment((first + edge) * step_s - 0.001).hour for edge in (cell, cell + 1))
+        before, after = (times.to_datetime((first + edge) * step_s - 0.001).hour for edge in (cell, cell + 1))
         if before // label_interval_h != after // label_interval_h:
             text = f"{text:<{cell}}{after // label_interval_h * label_interval_h:02}:00"
     return text

@@ -8,12 +8,14 @@ from dataclasses import replace
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.feed import Feed
+from ktui.aliases import method_aliases
 from ktui.tui.clusters.glance import Glance
 from ktui.tui.clusters.watched import WatchedCluster
 from ktui.tui.profiles.config import Config
 from ktui.tui.profiles.profile import Profile
 
 
+@method_aliases(feed_of="find_feed", follow="apply_config", glances="summaries", left_out="hidden_profiles")
 class KnownClusters:
     """The registry of monitored clusters. It lives as long as the program, across the list and the consoles
     opened from it.
@@ -31,15 +33,15 @@ class KnownClusters:
         """The clusters that stay in the list only until another cluster is opened."""
 
     @property
-    def left_out(self) -> list[str]:
+    def hidden_profiles(self) -> list[str]:
         """Return the names of the profiles that are not being polled."""
         return [name for name in self.config.profiles if name not in self.by_name]
 
-    def glances(self, now: float) -> list[Glance]:
+    def summaries(self, now: float) -> list[Glance]:
         """Return the current summary of every cluster."""
-        return [cluster.glance(now) for cluster in self.by_name.values()]
+        return [cluster.summary(now) for cluster in self.by_name.values()]
 
-    def follow(self, config: Config) -> None:
+    def apply_config(self, config: Config) -> None:
         """Start polling the profiles that are new or changed in `config`, and stop polling those that were removed."""
         self.config = config
         for name, cluster in list(self.by_name.items()):
@@ -55,14 +57,14 @@ class KnownClusters:
     def add(self, config: Config, target: ConnectionConfig) -> None:
         """Start polling a newly created profile, using `target`, which holds the password that the user entered."""
         self.config, name = config, str(target.name)
-        self._add(name, self._profile(name)).ask(Feed(target))
+        self._add(name, self._profile(name)).start_feed(Feed(target))
 
     def hide(self, name: str) -> None:
         """Stop polling a cluster, and hide it until the program exits."""
         self._hidden.add(name)
         self._remove(name)
 
-    def feed_of(self, target: ConnectionConfig) -> Feed | None:
+    def find_feed(self, target: ConnectionConfig) -> Feed | None:
         """Return the feed whose connection config equals `target`, or None."""
         feeds = filter(None, (cluster.feed for cluster in self.by_name.values()))
         return next((feed for feed in feeds if feed.cluster.target == target), None)

@@ -136,7 +136,7 @@ def _title_line(facts: Facts, width: int) -> Line:
         right.append(Run("all healthy   ", Tone.GOOD))
     if width >= WIDE:
         right.append(Run(f"polled every {PERIOD_S:g}s   ", Tone.MUTED))
-    right.append(Run(f"{facts.times.moment(facts.now):%H:%M %Z}", Tone.MUTED))
+    right.append(Run(f"{facts.times.to_datetime(facts.now):%H:%M %Z}", Tone.MUTED))
     return (*fit_line(left, max(0, width - cell_width(tuple(right)) - 1)), Run(" "), *right)
 
 

@@ -24,6 +24,7 @@ from ktui.adapters.live.feed import Feed
 from ktui.adapters.live.one_round import TOPICS
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.watching.day import WRITTEN_S, Day, read_day
+from ktui.aliases import method_aliases
 from ktui.tui.clusters.glance import (
     FIRST_LOOK_S,
     NEEDS_LOGIN,
@@ -57,6 +58,7 @@ REFUSES_LOGIN: Final = "authentication failed"
 _UNREACHABLE: Final = (Health.SILENT, Health.NEEDS_LOGIN)
 
 
+@method_aliases(ask="start_feed", ask_again="refresh", glance="summary")
 class WatchedCluster:
     """A cluster that is monitored in the background for the list, and whose feed a console can borrow.
 
@@ -111,10 +113,10 @@ class WatchedCluster:
         else:
             with self._feed_lock:
                 if attempt == self._attempt_count:
-                    self.ask(feed)
+                    self.start_feed(feed)
         self._on_news()
 
-    def ask(self, feed: Feed) -> None:
+    def start_feed(self, feed: Feed) -> None:
         """Attach to a feed and start it."""
         self._attach(feed)
         feed.start(lambda picture: None)
@@ -142,7 +144,7 @@ class WatchedCluster:
             self._attach(feed)
         else:
             feed.look_at_groups(NOTHING)
-            feed.wish()
+            feed.retry_now()
             feed.pace(1.0)
 
             async def restore_group_cycle(cluster: Cluster) -> None:
@@ -159,7 +161,7 @@ class WatchedCluster:
         if target.is_locked:
             feed.lock.lock()
         if target.via is not None:
-            target.via.ask_nobody()
+            target.via.disable_prompts()
         feed.look_at(())
         feed.pin(())
         feed.look_at_groups(NOTHING)
@@ -173,14 +175,14 @@ class WatchedCluster:
 
         feed.submit(handle_latest_state)
 
-    def ask_again(self, *, with_login: bool) -> None:
+    def refresh(self, *, with_login: bool) -> None:
         """Poll the cluster now.
 
         With `with_login`, also retry authentication that was rejected, or whose secret could not be obtained.
         """
         if (feed := self.feed) is not None:
             if with_login:
-                feed.wish()
+                feed.retry_now()
             feed.refresh()
         elif with_login and self._failure is not None:
             self.open()
@@ -200,12 +202,12 @@ class WatchedCluster:
         if feed is not self.feed:
             return
         now, before = time.time(), self._summary
-        problems = self._snoozed.of(picture.problems, picture.snapshot.cluster_id or self.name)
+        problems = self._snoozed.apply_to(picture.problems, picture.snapshot.cluster_id or self.name)
         summary = _evaluate_health(replace(before, picture=picture, problems=problems), feed)
         worst = summary.worst
         if (state := STATES.get(summary.health)) is not None:
             problem_details = (None, None) if worst is None else (worst.key, what(worst))
-            summary = replace(summary, day=summary.day.continued(now, state, *problem_details))
+            summary = replace(summary, day=summary.day.with_observation(now, state, *problem_details))
         self._summary = summary = replace(summary, hour=self._update_hourly_rates(summary, now))
         if self._is_first_login_rejected(feed):
             self._give_up(feed)
@@ -267,7 +269,7 @@ class WatchedCluster:
 
     # Summary for the list
 
-    def glance(self, now: float) -> Glance:
+    def summary(self, now: float) -> Glance:
         """Return the cluster's current summary, merged with the `ktui watch` history. `now` is in seconds since
         the epoch.
         """
@@ -351,7 +353,7 @@ def _evaluate_health(summary: Glance, feed: Feed) -> Glance:
     """Return the summary with its health derived from its problems and from whether the feed is still responding."""
     snapshot, via = summary.picture.snapshot, feed.cluster.target.via
     error, last_response_at = feed.cluster.poll.last_error(), feed.heard_at()
-    if error is not None and via is not None and via.needs_person:
+    if error is not None and via is not None and via.needs_user_input:
         return _mark_open_failed(summary, NeedsLogin(str(error)))
     if error is not None:
         trouble = NO_ANSWER

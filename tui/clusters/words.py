@@ -82,7 +82,7 @@ def meaning(glance: Glance) -> str:
     if glance.worst is None:
         return safe(glance.reason) if glance.health <= Health.BAD_PROFILE else ""
     impact = effect_words(glance.worst.effect) or safe(glance.worst.reason or "")
-    others = glance.problems.wrong[1:]
+    others = glance.problems.counted_problems[1:]
     more = f" and {number(len(others) - 1)} more" if len(others) > 1 else ""
     return "; ".join(filter(None, (impact, f"also {what(others[0])}{more}" if others else "")))
 

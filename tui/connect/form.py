@@ -203,7 +203,7 @@ async def _check_connection(target: ConnectionConfig) -> FormOutcome | None:
         if isinstance(finding, Reached) and finding.mismatch is not None:
             return FormOutcome(False, safe(with_advice(finding.mismatch)))
         if isinstance(finding, Reached):
-            failed = failed if finding.is_well else failed or finding
+            failed = failed if finding.is_ok else failed or finding
         if isinstance(finding, Rights):
             return None if finding.reason is None else FormOutcome(False, safe(finding.reason))
     if failed is None or failed.failed is None:

@@ -139,7 +139,7 @@ def _tls_properties(values: Mapping[str, str]) -> dict[str, str]:
     for key, setting in (("ca", "ssl.ca.location"), ("certificate", "ssl.keystore.location")):
         if file := values.get(key, "").strip():
             # In a profile, a relative path would be resolved against the configuration file's directory.
-            settings[setting] = str(_as_config_table({}).place_of(file).absolute())
+            settings[setting] = str(_as_config_table({}).resolve_path(file).absolute())
     if "ssl.keystore.location" in settings:
         settings["ssl.keystore.type"] = "PEM"
     return settings

@@ -10,6 +10,7 @@ from ktui.adapters.common.yield_to_screen import ScreenPriority
 from ktui.adapters.groups.view import Wanted
 from ktui.adapters.live.picture import OnPicture
 from ktui.adapters.recordings.playing import Playing
+from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import Cluster
@@ -17,6 +18,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
+@method_aliases(wish="retry_now")
 class FeedPort(Protocol):
     """The interface to the feed of updates for one cluster, which runs on its own thread."""
 
@@ -41,7 +43,7 @@ class FeedPort(Protocol):
     def refresh(self) -> None:
         """Poll the cluster now."""
 
-    def wish(self) -> None:
+    def retry_now(self) -> None:
         """Reconnect immediately, retrying authentication once if it was rejected."""
 
     def login_wait_s(self) -> float:
@@ -66,6 +68,7 @@ class FeedPort(Protocol):
         """Schedule `work` on the feed's thread with the connected cluster, and return a future for its result."""
 
 
+@method_aliases(leap="seek_by", play_at="scale_speed")
 class PlayerPort(Protocol):
     """The playback controls of a replay. The same object is also the feed, and times are seconds since the epoch."""
 
@@ -79,7 +82,7 @@ class PlayerPort(Protocol):
     def toggle(self) -> None:
         """Pause or resume playback."""
 
-    def play_at(self, factor: float) -> float:
+    def scale_speed(self, factor: float) -> float:
         """Multiply the playback speed by `factor` and return the new speed."""
 
     def step(self) -> None:
@@ -94,5 +97,5 @@ class PlayerPort(Protocol):
     def seek(self, at: float) -> None:
         """Jump to a timestamp."""
 
-    def leap(self, seconds: float) -> None:
+    def seek_by(self, seconds: float) -> None:
         """Skip forward by this many seconds, or backward if the number is negative."""

@@ -10,6 +10,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.model import is_same_but_quorum
 from ktui.adapters.live.picture import ClusterPicture
+from ktui.aliases import method_aliases
 
 SLOW_S: Final = 0.15
 """The event loop lag above which updates are throttled."""
@@ -59,13 +60,14 @@ class NewestPicture:
         return arrived
 
 
+@method_aliases(judge="record_lag")
 class PictureGap:
     """An adaptive delay between screen updates, which is zero until the UI's event loop lags."""
 
     def __init__(self) -> None:
         self.seconds = 0.0
 
-    def judge(self, late_s: float) -> None:
+    def record_lag(self, late_s: float) -> None:
         """Double the delay if the event loop lagged, or halve it otherwise. Call this once per second."""
         if late_s > SLOW_S:
             self.seconds = min(MOST_GAP_S, max(LEAST_GAP_S, self.seconds * 2))

@@ -15,6 +15,7 @@ from typing import Any, Final
 from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
 from ktui.adapters.problems.model import Problem, Severity
+from ktui.aliases import method_aliases
 
 log = logging.getLogger(__name__)
 
@@ -29,6 +30,7 @@ def default_path() -> Path:
     return default_state_folder() / "not-now.json"
 
 
+@method_aliases(of="apply_to", turn="toggle")
 class PutOff:
     """The snoozed problems of one cluster, persisted in a file that all clusters share."""
 
@@ -42,7 +44,7 @@ class PutOff:
         """The keys of the problems seen in this session. A problem that then disappears has resolved."""
         self._cache: tuple[ProblemsView, ProblemsView] = (NOT_LOOKED, NOT_LOOKED)
 
-    def of(self, view: ProblemsView, cluster: str) -> ProblemsView:
+    def apply_to(self, view: ProblemsView, cluster: str) -> ProblemsView:
         """Return the problems with the snoozed ones marked, or the same object if none is snoozed.
 
         This also drops snoozes that have expired or whose problem has resolved.
@@ -59,7 +61,7 @@ class PutOff:
         """Return the time when a problem's snooze expires, or infinity if it has no end time."""
         return float(self._entries.get(key, {}).get("until", inf))
 
-    def turn(self, problem: Problem, now: float, for_s: float | None = None) -> None:
+    def toggle(self, problem: Problem, now: float, for_s: float | None = None) -> None:
         """Snooze or unsnooze a problem. If `for_s` is given, always snooze it for that many seconds."""
         if self._entries.pop(problem.key, None) is None or not problem.is_put_off or for_s:
             end = {"until": now + for_s} if for_s else {}

@@ -10,6 +10,7 @@ from ktui.adapters.changes.lock import Lock
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.routes.route import Route
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screens import BY_NAME as SCREENS
@@ -28,6 +29,7 @@ class ConsoleLook:
     """Whether colors are disabled by NO_COLOR."""
 
 
+@method_aliases(first_place="initial_location")
 @frozen
 class ConsoleSettings:
     """The startup settings of the console, built by the command line."""
@@ -71,7 +73,7 @@ class ConsoleSettings:
         return not self.is_read_only and not self.lock.is_locked
 
     @property
-    def first_place(self) -> Place:
+    def initial_location(self) -> Place:
         """Return the location that the console opens at. Raises ValueError if the screen does not exist."""
         if self.linked is not None:
             return self.linked

@@ -16,6 +16,7 @@ from ktui.adapters.problems.model import Problem
 from ktui.adapters.rates.keys import Key
 from ktui.adapters.rates.view import RatesView
 from ktui.adapters.timeline.story import TimelineView
+from ktui.aliases import method_aliases
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.cells.rates import RateLook, common_top
 from ktui.tui.console.feed import FeedPort, PlayerPort
@@ -37,6 +38,7 @@ PACE_LEAST = 0.25
 PACE_MOST = 16.0
 
 
+@method_aliases(put_off="snooze", put_off_until="snoozed_until", rate_look="rate_renderer")
 class ConsoleState:
     """The state shared by all views: the feed, the settings, the clock and the cluster state.
 
@@ -126,17 +128,17 @@ class ConsoleState:
     def problems(self) -> ProblemsView:
         """Return the displayed problems, with the snoozed ones marked."""
         snapshot = self._shown.snapshot
-        return self._snoozed.of(self._shown.problems, snapshot.cluster_id or self.settings.name)
+        return self._snoozed.apply_to(self._shown.problems, snapshot.cluster_id or self.settings.name)
 
-    def put_off(self, problem: Problem, for_s: float | None = None) -> None:
+    def snooze(self, problem: Problem, for_s: float | None = None) -> None:
         """Snooze a problem for `for_s` seconds, or toggle its snooze if no duration is given."""
-        self._snoozed.turn(problem, self._clock(), for_s)
+        self._snoozed.toggle(problem, self._clock(), for_s)
 
-    def put_off_until(self, key: str) -> float:
+    def snoozed_until(self, key: str) -> float:
         """Return the time when a problem's snooze expires, or infinity if it has no end time."""
         return self._snoozed.until(key)
 
-    def rate_look(self, spark_width: int, keys: Callable[[], Iterable[Key]]) -> RateLook:
+    def rate_renderer(self, spark_width: int, keys: Callable[[], Iterable[Key]]) -> RateLook:
         """Return a renderer for the displayed rates. `keys` supplies the rows that share a scale, if that
         option is on.
         """
@@ -202,7 +204,7 @@ class ConsoleState:
             settings.color,
             settings.is_read_only and self.player is None,
             settings.lock.is_locked,
-            settings.lock.left_s,
+            settings.lock.remaining_s,
             self._age_line(response_age_s, period_s),
             verdict(
                 self.snapshot,

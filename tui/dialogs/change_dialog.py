@@ -17,6 +17,7 @@ from ktui.adapters.changes.registry import operation_of
 from ktui.adapters.changes.topics.several import MOST
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import AdapterError, NotSupported, RequestError
+from ktui.aliases import method_aliases
 from ktui.tui.console.asking import on_feed
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_plan import READING, outcome_lines, plan_lines, went_well, where_line
@@ -49,6 +50,7 @@ _WAITING: Final = line(Run("Keep this dialog open. The plan appears once the gro
 _RESTART_HINT: Final = (line("You can restart the group's members now."),)
 
 
+@method_aliases(lines_of="format_plan")
 class ChangeDialog(ConfirmName):
     """A dialog that shows a change's plan, asks for typed confirmation and applies the change.
 
@@ -84,7 +86,7 @@ class ChangeDialog(ConfirmName):
         self._subject = subject.text
         names = (line(safe(", ".join(subject.names[:MOST]))),) if len(subject.names) > 1 else ()
         settings = state.settings
-        suffix = ", including leading and trailing spaces:" if confirmation.has_blanks_at_ends else ":"
+        suffix = ", including leading and trailing spaces:" if confirmation.has_surrounding_spaces else ":"
         super().__init__(
             title,
             (where_line(self._subject, settings.name, settings.environment), *names, READING),
@@ -151,7 +153,7 @@ class ChangeDialog(ConfirmName):
                 await cluster.operator.validate(plan.change)
         return plan
 
-    def lines_of(self, plan: Plan) -> tuple[Line, ...]:
+    def format_plan(self, plan: Plan) -> tuple[Line, ...]:
         """Format the plan as the lines of the dialog's body."""
         settings = self._state.settings
         return plan_lines(plan, settings.name, settings.environment)
@@ -168,7 +170,7 @@ class ChangeDialog(ConfirmName):
             return
         self._command = safe(plan.command)
         self.query_one("#box").border_subtitle = "ctrl+y copies the command"
-        self.set_body(self.lines_of(plan))
+        self.set_body(self.format_plan(plan))
         if plan.refusals:
             self.refuse()
 
@@ -184,7 +186,7 @@ class ChangeDialog(ConfirmName):
             self.app.copy_to_clipboard(self._command)
             self.notify("Command copied.", markup=False)
 
-    def confirmed(self) -> None:
+    def handle_confirmation(self) -> None:
         """Start applying the change after the user has confirmed it."""
         # The application owns the worker, so the change is followed to its end even if this dialog closes.
         self.app.run_worker(self._apply(), group="change", exit_on_error=False)
@@ -233,11 +235,11 @@ class ChangeDialog(ConfirmName):
         if self.is_open:
             self.action_leave()
 
-    def make_way(self) -> None:
+    def close_for_typeahead(self) -> None:
         """Close the dialog because the user has moved on, first copying any displayed failure to a notification."""
         if self._failure_lines and self.is_open:
             self._notify_outcome(self._failure_lines, went_well=False)
-        super().make_way()
+        super().close_for_typeahead()
 
     def _notify_outcome(self, lines: tuple[Line, ...], *, went_well: bool) -> None:
         """Show the outcome as a notification, which stays longer for a failure."""

@@ -82,11 +82,11 @@ class ChangeForm(FormScreen):
         if errors:
             return errors
         try:
-            change = self._operation.asked({**self._known, **values})
+            change = self._operation.build_change({**self._known, **values})
             self._operation.check(change)
         except ConfigError as error:
             return {"": safe(str(error))}
-        return self._operation.faults(self._snapshot, change)
+        return self._operation.field_errors(self._snapshot, change)
 
 
 def read_all(
@@ -125,7 +125,7 @@ def asked_for(operation: Operation[Any], known: Values = NOTHING_KNOWN) -> tuple
     `known` holds the values that the selection supplies, by field name.
     """
     known_choices = {
-        field.name: field.label_of(known[field.name])
+        field.name: field.label_for(known[field.name])
         for field in operation.fields
         if isinstance(field, OneOf) and field.name in known
     }

@@ -10,6 +10,7 @@ from textual.screen import Screen
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.registry import operation_of
 from ktui.adapters.common.errors import AdapterError
+from ktui.aliases import method_aliases
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 
@@ -17,6 +18,7 @@ PATIENCE_S: Final = 3.0
 """The time to wait for optional data before a form opens."""
 
 
+@method_aliases(opens_no_more="release_keys", saying="progress_notification")
 class DialogHost(Protocol):
     """The interface that dialogs require of the application."""
 
@@ -30,7 +32,7 @@ class DialogHost(Protocol):
     def say(self, sentence: str) -> None:
         """Show a transient notification."""
 
-    def saying(self, sentence: str) -> AbstractContextManager[None]:
+    def progress_notification(self, sentence: str) -> AbstractContextManager[None]:
         """Show a notification for the duration of the `with` block."""
 
     def remark(self, sentence: str) -> None:
@@ -39,7 +41,7 @@ class DialogHost(Protocol):
     def refuse(self, sentence: str, *, was_made: bool = False) -> None:
         """Show an error notification. Set `was_made` if the change was applied but needs attention."""
 
-    def opens_no_more(self) -> None:
+    def release_keys(self) -> None:
         """Stop buffering keys, because no more dialogs follow."""
 
     def show_header(self) -> None:

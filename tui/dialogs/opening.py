@@ -98,7 +98,7 @@ async def fill_in(
     title = _operation_title(operation)
     action = operation.action or title.partition(" ")[0].capitalize()
     if not asked_for(operation, here):
-        await show_change(app, operation.asked(here), title, action)
+        await show_change(app, operation.build_change(here), title, action)
         return
     now = Now(app.state.clock_ms, app.state.times.shown_zone)
 
@@ -109,7 +109,9 @@ async def fill_in(
     async def build_change(typed: Mapping[str, str]) -> Change:
         """Build the change from the form's text, reading any files that it refers to."""
         parsed = values_typed(operation, typed, now, known=here, offered=offered)
-        change: Change = await asyncio.to_thread(operation.with_files, operation.asked({**here, **parsed}))
+        change: Change = await asyncio.to_thread(
+            operation.with_files, operation.build_change({**here, **parsed})
+        )
         return change if finish is None else await finish(change)
 
     await ask_and_show(app, create_form, build_change, title=title, action=action)

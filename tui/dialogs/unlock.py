@@ -35,10 +35,10 @@ class UnlockDialog(ConfirmName):
         )
         self._lock = lock
 
-    def confirmed(self) -> None:
+    def handle_confirmation(self) -> None:
         """Unlock changes temporarily after the user has confirmed."""
         self._lock.unlock(UNLOCKED_S)
-        super().confirmed()
+        super().handle_confirmation()
 
 
 async def turn_lock(app: DialogHost) -> None:

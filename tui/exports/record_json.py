@@ -48,7 +48,7 @@ def _build_document(record: Record, decoder: Decoder | None) -> tuple[Json, dict
 
     Those fields stay serialized because parsing and serializing them again would take twice as long.
     """
-    headers = record.headers if decoder is None else decoder.headers_of(record)
+    headers = record.headers if decoder is None else decoder.masked_headers(record)
     document: Json = {
         "topic": record.topic,
         "partition": record.partition,
@@ -71,13 +71,13 @@ def _build_document(record: Record, decoder: Decoder | None) -> tuple[Json, dict
         if data is None:
             continue
         if decoder.is_masked(record.topic, part, record.headers):
-            reading = decoder.part_of(record, part)
+            reading = decoder.read_part(record, part)
             if not reading.shows_bytes:
                 document[part] = reading.text
                 masked.append(str(part))
                 continue
         if decoder.is_decoded(record, part):
-            decoded |= _decoded_fields(decoder.part_of(record, part), part)
+            decoded |= _decoded_fields(decoder.read_part(record, part), part)
     if headers != record.headers and "value" not in masked:
         masked.append("value")  # A header holds a copy of the value.
     if masked:

@@ -48,7 +48,7 @@ def _parse_broker_id(text: str) -> int:
 
 def _safe_to_stop_location(view: Shown) -> Place:
     """Return the location of the safe-to-stop screen, for the selected broker if there is one."""
-    broker = view.chosen().one(BrokerHere)
+    broker = view.current_selection().resource_as(BrokerHere)
     return Place(ScreenName.MAY_STOP, None if broker is None else broker.id)
 
 

@@ -43,8 +43,12 @@ def connected(view: Shown) -> Place | None:
 
     Return None if there is no related resource.
     """
-    chosen, topic, connectors = view.chosen(), view.topic_here(), view.picture.connectors.by_name
-    if (connector := chosen.one(ConnectorHere)) is not None:
+    chosen, topic, connectors = (
+        view.current_selection(),
+        view.current_topic(),
+        view.cluster_state.connectors.by_name,
+    )
+    if (connector := chosen.resource_as(ConnectorHere)) is not None:
         identity = connector.name, connector.connect
         found = next(
             (
@@ -55,13 +59,13 @@ def connected(view: Shown) -> Place | None:
             None,
         )
         return None if found is None or found.group is None else Place(ScreenName.GROUP, found.group)
-    if (group := chosen.one(GroupHere)) is not None:
+    if (group := chosen.resource_as(GroupHere)) is not None:
         names = [candidate.key for candidate in connectors.values() if candidate.group == group.name]
     else:
         names = (
             []
             if topic is None
-            else [candidate.key for candidate in connectors.values() if candidate.has(topic)]
+            else [candidate.key for candidate in connectors.values() if candidate.uses_topic(topic)]
         )
     if len(names) > 1:
         return Place(ScreenName.CONNECTORS, topic)
@@ -76,7 +80,7 @@ def _find_connector(key: str, picture: ClusterPicture) -> ConnectorHere | None:
 
 def _is_connect_configured(picture: ClusterPicture) -> bool:
     """Return whether a Connect worker address was configured for this cluster state."""
-    return picture.connectors.is_asked
+    return picture.connectors.is_configured
 
 
 def _read_access() -> tuple[Seen, ...]:

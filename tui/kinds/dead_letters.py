@@ -41,8 +41,8 @@ def _dead_letters_location(view: Shown) -> Place:
     """Return the dead-letter screen for the selected topic if it may hold dead letters, or else the topic picker."""
     from ktui.adapters.dead_letters.names import is_worth_a_look
 
-    topic = view.topic_here()
-    connectors = view.picture.connectors.connectors or ()
+    topic = view.current_topic()
+    connectors = view.cluster_state.connectors.connectors or ()
     may_hold = topic is not None and (
         is_worth_a_look(topic) or any(connector.dead_letters == topic for connector in connectors)
     )

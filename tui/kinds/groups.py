@@ -45,8 +45,8 @@ GROUP: Final = Argument("GROUP", "a group name", about=lambda name: Selection(th
 
 def _diagnosis_location(view: Shown) -> Place | None:
     """Return the location of the lag diagnosis for the selected group, or else the view's own target."""
-    group = view.chosen().one(GroupHere)
-    return view.leads("why-here") if group is None else Place(ScreenName.WHY, group.name)
+    group = view.current_selection().resource_as(GroupHere)
+    return view.location_for_command("why-here") if group is None else Place(ScreenName.WHY, group.name)
 
 
 def _group_resource(name: str, picture: ClusterPicture) -> GroupHere:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.actions.command_kinds import FILTER, Command, HelpGroup, Where
 from ktui.tui.actions.kind import Kind
@@ -16,6 +17,7 @@ if TYPE_CHECKING:
     from ktui.tui.actions.rights import Seen
 
 
+@method_aliases(knows="is_editable")
 @frozen
 class QuotaHere(Thing):
     """The quota under the cursor."""
@@ -24,7 +26,7 @@ class QuotaHere(Thing):
     quota: Quota
 
     @staticmethod
-    def knows(quota: Quota) -> bool:
+    def is_editable(quota: Quota) -> bool:
         """Return whether ktui can change the quota, which requires that it supports all of the quota's entity types."""
         from ktui.adapters.acls.quota_order import KINDS
 

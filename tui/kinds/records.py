@@ -56,7 +56,7 @@ def _complete_start_position(_: object, typed: str) -> tuple[str, ...]:
 
 def _selected_tail_location(view: Shown) -> Place:
     """Return the location of the Records screen for the view's own target, or else for the selected topic."""
-    return view.leads("tail-here") or Place(ScreenName.TAIL, view.topic_here())
+    return view.location_for_command("tail-here") or Place(ScreenName.TAIL, view.current_topic())
 
 
 def _read_access() -> tuple[Seen, ...]:

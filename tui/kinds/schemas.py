@@ -35,8 +35,10 @@ def _selected_schema_location(view: Shown) -> Place | None:
     """Return the location of the selected record's schema, or else of the topic's schemas, or None if neither
     is selected.
     """
-    topic = view.topic_here()
-    return view.leads("schema-here") or (None if topic is None else Place(ScreenName.SCHEMAS, topic))
+    topic = view.current_topic()
+    return view.location_for_command("schema-here") or (
+        None if topic is None else Place(ScreenName.SCHEMAS, topic)
+    )
 
 
 def _read_access() -> tuple[Seen, ...]:

@@ -62,10 +62,12 @@ def _chart_location(view: Shown) -> Place:
     """
     from ktui.tui.text.chart_data import subject_of
 
-    chosen = view.chosen()
+    chosen = view.current_selection()
     if chosen.is_marked:
         return Place(ScreenName.CHART, subject_of(chosen.topics, chosen.partitions))
-    return view.leads("chart") or Place(ScreenName.CHART, chosen.values.get("broker", view.topic_here()))
+    return view.location_for_command("chart") or Place(
+        ScreenName.CHART, chosen.values.get("broker", view.current_topic())
+    )
 
 
 def _charted_topics(location: Place) -> tuple[str, ...]:

@@ -14,6 +14,7 @@ from time import perf_counter
 from typing import Final
 
 from ktui.adapters.typed.expressions import TakesTooLong, is_found, load_behind
+from ktui.aliases import method_aliases
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, Run, Tone
 
@@ -57,6 +58,7 @@ class _BudgetedRegex:
         return found
 
 
+@method_aliases(nothing_text="no_match_message")
 @dataclass(frozen=True)
 class NameFilter:
     """A case-insensitive name filter that supports substrings, wildcards, negation and regular expressions.
@@ -96,7 +98,7 @@ class NameFilter:
         return self._text_without_negation.startswith("~")
 
     @property
-    def nothing_text(self) -> str:
+    def no_match_message(self) -> str:
         """Return the message for an empty result, with a hint if the pattern looks like a regular expression."""
         text = f"No matches for /{safe(self.text)}. Press esc to clear the filter."
         if self._is_regex or _REGEX_CHARACTERS.search(self._pattern) is None:

@@ -10,6 +10,7 @@ from bisect import bisect_left
 from typing import NamedTuple
 
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.aliases import method_aliases
 
 
 def names_before(topics: TopicMap, name: str) -> int:
@@ -17,6 +18,7 @@ def names_before(topics: TopicMap, name: str) -> int:
     return bisect_left(range(len(topics)), name, key=lambda index: topics.topic_at(index).name)
 
 
+@method_aliases(of_partitions="for_partitions", of_topics="for_topics")
 class NameOrder(NamedTuple):
     """A mapping between display rows and positions in name order that moves underscore topics to the end.
 
@@ -30,14 +32,14 @@ class NameOrder(NamedTuple):
     total: int
 
     @staticmethod
-    def of_topics(topics: TopicMap) -> NameOrder:
+    def for_topics(topics: TopicMap) -> NameOrder:
         """Build the order for a list with one row per topic."""
         return NameOrder(names_before(topics, "_"), names_before(topics, "`"), len(topics))
 
     @staticmethod
-    def of_partitions(topics: TopicMap) -> NameOrder:
+    def for_partitions(topics: TopicMap) -> NameOrder:
         """Build the order for a list with one row per partition."""
-        first, end, count = NameOrder.of_topics(topics)
+        first, end, count = NameOrder.for_topics(topics)
         rows = (
             topics.row_of(topics.topic_at(index).name) if index < count else None for index in (first, end)
         )

@@ -11,11 +11,13 @@ from typing import Generic, TypeVar, cast
 
 from textual.widget import Widget
 
+from ktui.aliases import method_aliases
 from ktui.tui.lists.slices import SlicedRun, Steps
 
 T = TypeVar("T")
 
 
+@method_aliases(ask="request")
 class Rebuild(Generic[T]):
     """A runner that recomputes a view's content in time slices and displays the result.
 
@@ -34,7 +36,7 @@ class Rebuild(Generic[T]):
     def is_running(self) -> bool:
         return self._run is not None
 
-    def ask(self, *, from_start: bool = False) -> None:
+    def request(self, *, from_start: bool = False) -> None:
         """Request a rebuild with the newest data.
 
         A rebuild in progress finishes first, unless `from_start` is set because its result is no longer wanted.
@@ -50,7 +52,7 @@ class Rebuild(Generic[T]):
         """Start a new rebuild, run its first slice and return whether more work remains."""
         self._is_pending = False
         self._run = SlicedRun(self._make())
-        if not self._run.go_on():
+        if not self._run.run_slice():
             return True
         self._finish()
         return False
@@ -67,7 +69,7 @@ class Rebuild(Generic[T]):
             while self._run is not None:
                 await asyncio.sleep(0)
                 run = self._run
-                if run is not None and run.go_on():
+                if run is not None and run.run_slice():
                     self._finish()
                     if self._is_pending:
                         self._start()

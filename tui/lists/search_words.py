@@ -65,9 +65,9 @@ def where_found(view: TailSnapshot) -> str | None:
 
     A topic that was not fully searched is never reported as having no match.
     """
-    if not view.topics or view.spec.filter.takes_all or view.stopped is StopReason.MAX:
+    if not view.topics or view.spec.filter.matches_all or view.stopped is StopReason.MAX:
         return None
-    without = view.topics_without
+    without = view.topics_without_matches
     unmatched = [topic.spec.topic for topic in view.topics if not topic.counts.matched]
     unknown = [name for name in unmatched if name not in without]
     found = len(view.topics) - len(unmatched)

@@ -38,7 +38,7 @@ class AllPartitions:
 
     def __init__(self, topics: TopicMap) -> None:
         self.topics = topics
-        self._order = NameOrder.of_partitions(topics)
+        self._order = NameOrder.for_partitions(topics)
 
     @property
     def count(self) -> int:

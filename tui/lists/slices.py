@@ -7,12 +7,14 @@ from time import perf_counter
 from typing import Final
 
 from ktui.adapters.common.steps import Steps, at_once
+from ktui.aliases import method_aliases
 
 __all__ = ("BUDGET_S", "SlicedRun", "Steps", "at_once")
 
 BUDGET_S: Final = 0.004
 
 
+@method_aliases(go_on="run_slice")
 class SlicedRun:
     """A computation that advances in time-limited slices. `result` is set once `is_done` is true."""
 
@@ -22,7 +24,7 @@ class SlicedRun:
         self.is_done = False
         self.result: object = None
 
-    def go_on(self, budget_s: float = BUDGET_S) -> bool:
+    def run_slice(self, budget_s: float = BUDGET_S) -> bool:
         """Run steps until the time budget is spent or the computation ends, and return whether it has ended."""
         deadline = self._clock() + budget_s
         try:

@@ -10,6 +10,7 @@ from textual.scrollbar import ScrollBar, ScrollBarRender
 from textual.theme import BUILTIN_THEMES
 
 from ktui.adapters.common.yield_to_screen import ScreenPriority
+from ktui.aliases import method_aliases
 from ktui.tui.console.settings import ConsoleLook
 from ktui.tui.look.themes import OWN_THEMES
 from ktui.tui.text import sanitise
@@ -20,6 +21,7 @@ from ktui.widgets.text.ascii_signs import SIGNS, AsciiScrollBar, AsciiSigns
 Result = TypeVar("Result")
 
 
+@method_aliases(put_on="apply_theme")
 class ThemedApp(OwnApp[Result]):
     """An application that applies the configured theme and character set.
 
@@ -32,12 +34,12 @@ class ThemedApp(OwnApp[Result]):
         super().__init__(screen_priority=screen_priority, ansi_color=True if look.is_colourless else None)
         for theme in OWN_THEMES.values():
             self.register_theme(theme)
-        self.put_on(look.theme or next(iter(OWN_THEMES)))
+        self.apply_theme(look.theme or next(iter(OWN_THEMES)))
         self._ascii_filter = None if look.charset is Charset.UNICODE else AsciiSigns()
         ScrollBar.renderer = ScrollBarRender if self._ascii_filter is None else AsciiScrollBar
         sanitise.show_only(_DISPLAY_CHECKS[look.charset])
 
-    def put_on(self, theme: str) -> None:
+    def apply_theme(self, theme: str) -> None:
         """Activate one of ktui's themes, or a built-in Textual theme after adapting it."""
         if theme not in OWN_THEMES and theme in BUILTIN_THEMES and not BUILTIN_THEMES[theme].ansi:
             from ktui.tui.look.known_themes import known_theme

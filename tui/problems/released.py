@@ -13,18 +13,18 @@ from ktui.widgets.text.cells import Line, Run
 
 def alarms(snapshot: ClusterSnapshot, now: float) -> tuple[Line, ...]:
     """Return one line for each problem in the snapshot."""
-    return tuple(map(_problem_line, ProblemWatch().look(snapshot, now=now).wrong))
+    return tuple(map(_problem_line, ProblemWatch().check(snapshot, now=now).counted_problems))
 
 
 def alarms_beside_brokers(snapshot: ClusterSnapshot) -> tuple[Line, ...]:
     """Return one line for each problem in the snapshot that is not about a single broker."""
-    problems = ProblemWatch().look(snapshot, now=snapshot.taken_at).wrong
+    problems = ProblemWatch().check(snapshot, now=snapshot.taken_at).counted_problems
     return tuple(_problem_line(problem) for problem in problems if problem.about.broker is None)
 
 
 def cost_lines(snapshot: ClusterSnapshot) -> Iterator[Line]:
     """Yield the impact and the next step of the snapshot's worst problem, if there is one."""
-    worst = ProblemWatch().look(snapshot, now=snapshot.taken_at).worst
+    worst = ProblemWatch().check(snapshot, now=snapshot.taken_at).worst
     if worst is not None:
         yield (Run(effect_words(worst.effect)),)
         yield (Run(f"Next: {next_step(worst).words}"),)

@@ -40,7 +40,7 @@ def verdict(
     if silence_s is not None and not snapshot.is_unanswered:
         return Verdict(f"STALE {age(silence_s)}", Tone.BAD)
     if worst is not None:
-        more = len(problems.wrong) - 1
+        more = len(problems.counted_problems) - 1
         text = headline(worst, times, now) + (f" (+{number(more)} more)" if more else "")
         return Verdict(text, SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity])
     if not snapshot.is_loaded:

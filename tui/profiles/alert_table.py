@@ -28,7 +28,7 @@ def alert_tables(profile: Table) -> tuple[Table, ...]:
     entries = value if isinstance(value, list) else [value]
     for entry in entries:
         if isinstance(entry, str) and not _ALERTMANAGER_URL.fullmatch(entry):
-            raise profile.bad(
+            raise profile.error(
                 NAME,
                 "webhook URLs can contain tokens, so they cannot be stored in this file. Use { file "
                 '= "…" } or { env = "…" }',
@@ -36,7 +36,7 @@ def alert_tables(profile: Table) -> tuple[Table, ...]:
         if not isinstance(entry, str) and not (
             isinstance(entry, dict) and [*entry] in ([source] for source in _SOURCES)
         ):
-            raise profile.bad(NAME, f"each entry must have exactly one of {', '.join(_SOURCES)}")
+            raise profile.error(NAME, f"each entry must have exactly one of {', '.join(_SOURCES)}")
     return tuple(replace(profile, values={NAME: entry}) for entry in entries)
 
 

@@ -38,13 +38,13 @@ def client_security(table: Table, *, takes_inline_secrets: bool, may_ask: bool =
     for name in table.values:
         _reject_inline_secret(table, name, takes_inline_secrets)
         if name == _CRL_LOCATION:
-            raise table.bad(name, "ktui does not check certificate revocation. Remove this line")
+            raise table.error(name, "ktui does not check certificate revocation. Remove this line")
         value = _resolve_value(table, name, may_ask)
         java_name = RENAMED.get(name) or FILES.get(name) or name
         entries[java_name] = PropertyEntry(value, line_of(table.text, (*table.path, name)) or 0)
         if name == "ssl.ca.location":
             entries["ssl.truststore.type"] = PropertyEntry("PEM", entries[java_name].line)
-    join_login(entries, table.bad)
+    join_login(entries, table.error)
     return security_from(PropertyValues(entries, table.file))
 
 
@@ -76,7 +76,7 @@ def _flatten(prefix: str, values: Mapping[str, Any]) -> Iterator[tuple[str, Any]
 def _reject_inline_secret(table: Table, name: str, takes_inline_secrets: bool) -> None:
     """Raise ConfigError if a secret is written directly in the file and `inline_secrets` is off."""
     if name in SECRETS and isinstance(table.values[name], str) and not takes_inline_secrets:
-        raise table.bad(
+        raise table.error(
             name,
             'secrets cannot be stored in this file. Use { env = "NAME" }, { file = "PATH" }, { '
             "command = [...] } or { prompt = true }, or set inline_secrets = true at the top of the "
@@ -90,7 +90,7 @@ def _resolve_value(table: Table, name: str, may_ask: bool) -> str:
     if isinstance(value, dict):
         return secret_of(table, name, may_ask=may_ask).reveal()
     if not isinstance(value, str | bool | int):
-        raise table.bad(name, "must be a string, a number or a boolean")
+        raise table.error(name, "must be a string, a number or a boolean")
     text = str(value).lower() if isinstance(value, bool) else str(value)
     if name in FILES:
         return _read_referenced_file(table, name, text)
@@ -98,16 +98,16 @@ def _resolve_value(table: Table, name: str, may_ask: bool) -> str:
     if normalize is not None:
         return normalize(text)
     if name.endswith(".location"):
-        return str(table.place_of(text))
+        return str(table.resolve_path(text))
     return text
 
 
 def _read_referenced_file(table: Table, name: str, text: str) -> str:
     """Return the text of the file that a setting names. Raises ConfigError if it cannot be read."""
     try:
-        return read_text(table.place_of(text), otherwise="latin-1")
+        return read_text(table.resolve_path(text), otherwise="latin-1")
     except ConfigError as error:
-        raise table.bad(name, str(error)) from None
+        raise table.error(name, str(error)) from None
 
 
 _NORMALIZERS: Final[Mapping[str, Callable[[str], str]]] = {

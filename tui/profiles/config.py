@@ -104,11 +104,13 @@ def _parse_config(text: str, file: Path) -> Config:
     except RecursionError:
         raise ConfigError(f"{file}: lists or tables are nested too deeply") from None
     table = Table(values, (), str(file), text)
-    table.refuse_unknown(SETTINGS)
-    takes_inline_secrets = bool(table.flag_of("inline_secrets"))
+    table.reject_unknown(SETTINGS)
+    takes_inline_secrets = bool(table.get_bool("inline_secrets"))
     if takes_inline_secrets and is_open_to_others(file):
-        raise table.bad("inline_secrets", f"{file} is accessible to other users. Restrict it with chmod 600")
-    profile_tables = table.table_of("profiles")
+        raise table.error(
+            "inline_secrets", f"{file} is accessible to other users. Restrict it with chmod 600"
+        )
+    profile_tables = table.get_table("profiles")
     profiles = {
         profile_table.path[-1]: replace(
             profile_of(profile_table.path[-1], profile_table, takes_inline_secrets=takes_inline_secrets),
@@ -116,15 +118,15 @@ def _parse_config(text: str, file: Path) -> Config:
         )
         for profile_table in (profile_tables.tables() if profile_tables is not None else ())
     }
-    recordings = table.text_of("recordings")
+    recordings = table.get_string("recordings")
     return Config(
         profiles,
-        theme=table.text_of("theme"),
-        wants_ascii=table.flag_of("ascii"),
-        uses_utc=bool(table.flag_of("utc")),
+        theme=table.get_string("theme"),
+        wants_ascii=table.get_bool("ascii"),
+        uses_utc=bool(table.get_bool("utc")),
         keymap=_parse_keymap(table),
         file=str(file),
-        recordings=table.place_of(recordings) if recordings else None,
+        recordings=table.resolve_path(recordings) if recordings else None,
     )
 
 
@@ -142,13 +144,13 @@ def _typographic_quote_hint(text: str, error: str) -> str:
 
 def _parse_keys(table: Table, name: str) -> str:
     """Return a command's configured keys as comma-separated Textual key names. Raises ConfigError if invalid."""
-    configured = str(table.text_of(name))
+    configured = str(table.get_string(name))
     key_names = {
         text.strip(): key_name(text) for text in ([","] if configured == "," else configured.split(","))
     }
     for text, key in key_names.items():
         if key is None:
-            raise table.bad(
+            raise table.error(
                 name, f"{text!r} is not a valid key. Use a name such as n, ctrl+n, f5 or question_mark"
             )
     return ",".join(key for key in key_names.values() if key is not None)
@@ -158,13 +160,13 @@ def _parse_keymap(table: Table) -> Mapping[str, str]:
     """Parse the `[keys]` table into keys by command name. Raises ConfigError for unknown commands and
     conflicting keys.
     """
-    keys = table.table_of("keys")
+    keys = table.get_table("keys")
     if keys is None:
         return {}
-    keys.refuse_unknown({*BY_NAME, *COMMAND_ALIASES})
+    keys.reject_unknown({*BY_NAME, *COMMAND_ALIASES})
     for alias, name in COMMAND_ALIASES.items():
         if alias in keys.values and name in keys.values:
-            raise keys.bad(name, f"is the same command as {alias}. Remove one of the two")
+            raise keys.error(name, f"is the same command as {alias}. Remove one of the two")
     configured_names = {COMMAND_ALIASES.get(name, name): name for name in keys.values}
     bindings = {
         name: _parse_keys(keys, configured_name) for name, configured_name in configured_names.items()
@@ -176,7 +178,7 @@ def _parse_keymap(table: Table) -> Mapping[str, str]:
         }.items():
             if other != name and taken.intersection(key.split(",")):
                 other_name = configured_names.get(other, BY_NAME[other].words[0])
-                raise keys.bad(
+                raise keys.error(
                     configured_names[name],
                     f"{key} is already bound to {other_name}. Bind {other_name} to a different key",
                 )

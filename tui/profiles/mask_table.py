@@ -33,7 +33,7 @@ def mask_rules(profile: Table) -> tuple[MaskRule, ...]:
 
 def _parse_table(profile: Table, name: str, part: RecordPart) -> Iterator[MaskRule]:
     """Yield a rule for each topic pattern and field path in one mask table."""
-    table = profile.table_of(name)
+    table = profile.get_table(name)
     for topics, setting in table.values.items() if table is not None else ():
         assert table is not None
         fields = _parse_paths(table, topics, setting, part)
@@ -53,14 +53,14 @@ def _parse_paths(table: Table, topics: str, setting: object, part: RecordPart) -
         or not setting
         or not all(isinstance(path, str) and path.strip() for path in setting)
     ):
-        raise table.bad(topics, 'must be true, or a list of paths such as [".card.number"]')
+        raise table.error(topics, 'must be true, or a list of paths such as [".card.number"]')
     paths: dict[str | None, None] = {}
     for path in setting:
         pieces = _PATH.findall(_SPACE_AFTER_DOT.sub(".", path.strip()))
         for piece in pieces or [path]:
             valid = _valid_variants(piece, part)
             if not valid:
-                raise table.bad(
+                raise table.error(
                     topics,
                     f"{piece!r} is not a valid field path. Use a path such as .card.number, "
                     ".items[].name or ..number",

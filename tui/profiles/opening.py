@@ -55,7 +55,7 @@ def unattended_target(profile: Profile) -> ConnectionConfig:
     """
     target = profile_target(replace(profile, may_ask=False))
     if target.via is not None:
-        target.via.ask_nobody()
+        target.via.disable_prompts()
     return target
 
 

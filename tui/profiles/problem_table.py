@@ -19,17 +19,17 @@ _MIN_TIME_LAG_S: Final = 300.0
 
 def own_limits(profile: Table) -> OwnLimits:
     """Parse a profile's lag thresholds and ignored problems. Raises ConfigError if a setting is invalid."""
-    table = profile.table_of("problems")
+    table = profile.get_table("problems")
     if table is None:
         return NO_LIMITS
-    table.refuse_unknown(SETTINGS)
-    groups = table.table_of("groups")
+    table.reject_unknown(SETTINGS)
+    groups = table.get_table("groups")
     thresholds = (
         ()
         if groups is None
         else tuple((pattern, _parse_lag_threshold(groups, pattern)) for pattern in groups.values)
     )
-    ignored = table.texts_of("ignore")
+    ignored = table.get_strings("ignore")
     for pattern in ignored:
         _validate_ignore_pattern(table, pattern)
     return OwnLimits(thresholds, ignored)
@@ -41,13 +41,13 @@ def _parse_lag_threshold(groups: Table, pattern: str) -> float:
     """
     from ktui.adapters.typed.durations import duration_ms
 
-    text = groups.text_of(pattern) or ""
+    text = groups.get_string(pattern) or ""
     try:
         seconds = duration_ms(text) / 1000
     except ValueError as error:
-        raise groups.bad(pattern, f"{text!r} is not a valid duration: {error}") from None
+        raise groups.error(pattern, f"{text!r} is not a valid duration: {error}") from None
     if seconds < _MIN_TIME_LAG_S:
-        raise groups.bad(pattern, "must be at least 5m, the default threshold for time lag")
+        raise groups.error(pattern, "must be at least 5m, the default threshold for time lag")
     return seconds
 
 
@@ -57,4 +57,4 @@ def _validate_ignore_pattern(table: Table, pattern: str) -> None:
     if not any(fnmatchcase(kind, kind_pattern) for kind in _KINDS):
         suggestions = get_close_matches(kind_pattern, _KINDS, n=1)
         hint = f"did you mean {suggestions[0]}?" if suggestions else f"valid kinds: {', '.join(_KINDS)}"
-        raise table.bad("ignore", f"{pattern!r} does not start with a known problem kind; {hint}")
+        raise table.error("ignore", f"{pattern!r} does not start with a known problem kind; {hint}")

@@ -93,7 +93,7 @@ class Profile:
     @property
     def rack(self) -> str | None:
         """Return `client.rack` from the `client` table, or None if it is not set."""
-        return with_dotted_names(self.client).text_of("client.rack") if self.client is not None else None
+        return with_dotted_names(self.client).get_string("client.rack") if self.client is not None else None
 
     def _load_security(self, name: str) -> Security | None:
         """Build the security settings from the named table, and make them reloadable unless they need a prompt."""
@@ -126,28 +126,28 @@ def profile_of(name: str, table: Table, *, takes_inline_secrets: bool) -> Profil
     """Parse and validate a profile's table. Raises ConfigError with the file, line, setting and reason."""
     for key, value in table.values.items():
         if isinstance(value, dict) and not get_close_matches(key, SETTINGS):
-            raise table.bad(
+            raise table.error(
                 key, f'unknown table. If the profile name contains a dot, quote it: [profiles."{name}.{key}"]'
             )
-    table.refuse_unknown(SETTINGS)
+    table.reject_unknown(SETTINGS)
     profile = Profile(
         name=name,
         bootstrap_servers=_parse_address_list(table, "bootstrap_servers"),
         bootstrap_controllers=_parse_address_list(table, "bootstrap_controllers"),
-        zookeeper=table.text_of("zookeeper"),
+        zookeeper=table.get_string("zookeeper"),
         command_config=_parse_file_path(table, "command_config"),
         controller_command_config=_parse_file_path(table, "controller_command_config"),
         zk_config=_parse_file_path(table, "zk_config"),
         via=_parse_via_setting(table),
         places=_parse_address_overrides(table),
-        environment=table.text_of("environment"),
+        environment=table.get_string("environment"),
         color=_parse_color(table),
-        live_log=bool(table.flag_of("live_log")),
-        is_read_only=bool(table.flag_of("read_only")),
-        allows_writes=bool(table.flag_of("allow_writes")),
-        expect_cluster_id=table.text_of("expect_cluster_id"),
+        live_log=bool(table.get_bool("live_log")),
+        is_read_only=bool(table.get_bool("read_only")),
+        allows_writes=bool(table.get_bool("allow_writes")),
+        expect_cluster_id=table.get_string("expect_cluster_id"),
         protected_topics=_parse_protected_topics(table),
-        traffic_bytes_per_s=table.size_of("traffic_bytes_per_s", _MIN_TRAFFIC_BYTES_PER_S),
+        traffic_bytes_per_s=table.get_size("traffic_bytes_per_s", _MIN_TRAFFIC_BYTES_PER_S),
         metrics_urls=_parse_metrics_urls(table),
         schema_registry=_parse_registry_url(table),
         schema_files=schema_files(table),
@@ -155,9 +155,9 @@ def profile_of(name: str, table: Table, *, takes_inline_secrets: bool) -> Profil
         mask_rules=mask_rules(table),
         limits=own_limits(table),
         alerts=alert_tables(table),
-        is_in_all_clusters=table.flag_of("all_clusters") is not False,
-        client=table.table_of("client"),
-        controller_client=table.table_of("controller_client"),
+        is_in_all_clusters=table.get_bool("all_clusters") is not False,
+        client=table.get_table("client"),
+        controller_client=table.get_table("controller_client"),
         takes_inline_secrets=takes_inline_secrets,
     )
     _validate_combinations(table)
@@ -167,48 +167,48 @@ def profile_of(name: str, table: Table, *, takes_inline_secrets: bool) -> Profil
 def _validate_combinations(table: Table) -> None:
     """Raise ConfigError if a profile has no cluster address, or has settings that exclude each other."""
     if not any(table.values.get(name) for name in _ADDRESS_SETTINGS):
-        raise table.bad("", f"no cluster address. Set one of {', '.join(_ADDRESS_SETTINGS)}")
+        raise table.error("", f"no cluster address. Set one of {', '.join(_ADDRESS_SETTINGS)}")
     for first, second in (
         ("command_config", "client"),
         ("controller_command_config", "controller_client"),
         ("read_only", "allow_writes"),
     ):
         if table.values.get(first) and table.values.get(second):
-            raise table.bad(second, f"cannot be combined with {first}. Remove one of the two")
+            raise table.error(second, f"cannot be combined with {first}. Remove one of the two")
 
 
 def _parse_address_list(table: Table, name: str) -> tuple[Address, ...]:
     """Parse a setting that holds HOST:PORT addresses."""
-    listed = table.texts_of(name)
+    listed = table.get_strings(name)
     try:
         return parse_addresses(",".join(listed), name) if listed else ()
     except ConfigError as error:
-        raise table.bad(name, str(error).removeprefix(f"{name}: ")) from None
+        raise table.error(name, str(error).removeprefix(f"{name}: ")) from None
 
 
 def _parse_protected_topics(table: Table) -> tuple[str, ...]:
     """Return the topic patterns in the `protected_topics` setting."""
     name = "protected_topics"
-    return tuple(pattern for text in table.texts_of(name) for pattern in patterns_in(table, name, text))
+    return tuple(pattern for text in table.get_strings(name) for pattern in patterns_in(table, name, text))
 
 
 def _parse_color(table: Table) -> str | None:
     """Return the badge colour, or None if it is not set. Raises ConfigError if it is unknown."""
-    color = (table.text_of("color") or "").lower() or None
+    color = (table.get_string("color") or "").lower() or None
     if color is not None and color not in COLORS:
-        raise table.bad("color", f"must be one of {', '.join(COLORS)}")
+        raise table.error("color", f"must be one of {', '.join(COLORS)}")
     return color
 
 
 def _parse_file_path(table: Table, name: str) -> str | None:
     """Return a path setting resolved against the configuration file's directory, or None if it is not set."""
-    text = table.text_of(name)
-    return None if text is None else str(table.place_of(text))
+    text = table.get_string(name)
+    return None if text is None else str(table.resolve_path(text))
 
 
 def _parse_registry_url(table: Table) -> str | None:
     """Return the validated `schema_registry` URL, or None if it is not set."""
-    url = table.text_of("schema_registry")
+    url = table.get_string("schema_registry")
     if url is None:
         return None
     from ktui.adapters.records.decoding.schemas import checked_address
@@ -216,21 +216,21 @@ def _parse_registry_url(table: Table) -> str | None:
     try:
         return checked_address(url)
     except ConfigError as error:
-        raise table.bad("schema_registry", str(error)) from None
+        raise table.error("schema_registry", str(error)) from None
 
 
 def _parse_connect_urls(table: Table) -> tuple[WebAddress, ...]:
     """Return the addresses of the Connect workers in the `kafka_connect` setting."""
-    urls = table.texts_of("kafka_connect")
+    urls = table.get_strings("kafka_connect")
     try:
         return parse_web_addresses(urls, "must be a URL such as http://connect:8083, or a list of URLs")
     except ConfigError as error:
-        raise table.bad("kafka_connect", str(error)) from None
+        raise table.error("kafka_connect", str(error)) from None
 
 
 def _parse_via_setting(table: Table) -> str | None:
     """Validate the `via` setting and return its text, or None if it is not set."""
-    text = table.text_of("via")
+    text = table.get_string("via")
     if text is None:
         return None
     from ktui.adapters.routes.parse import parse_via
@@ -238,21 +238,21 @@ def _parse_via_setting(table: Table) -> str | None:
     try:
         parse_via(text)
     except ConfigError as error:
-        raise table.bad("via", str(error).removeprefix("--via: ")) from None
+        raise table.error("via", str(error).removeprefix("--via: ")) from None
     return text
 
 
 def _parse_address_overrides(table: Table) -> Mapping[str, tuple[str, int | None]]:
     """Parse the `addresses` table, which maps advertised broker addresses to the ones to connect to."""
-    overrides_table = table.table_of("addresses")
+    overrides_table = table.get_table("addresses")
     overrides: dict[str, tuple[str, int | None]] = {}
     for name in overrides_table.values if overrides_table is not None else ():
         assert overrides_table is not None
-        value = str(overrides_table.text_of(name))
+        value = str(overrides_table.get_string(name))
         try:
             advertised, replacement = (parse_place(text, name) for text in (name, value))
         except ConfigError as error:
-            raise overrides_table.bad(name, str(error).removeprefix(f"{name}: ")) from None
+            raise overrides_table.error(name, str(error).removeprefix(f"{name}: ")) from None
         host, port = advertised
         overrides[host if port is None else str(Address(host, port))] = replacement
     return overrides
@@ -260,12 +260,12 @@ def _parse_address_overrides(table: Table) -> Mapping[str, tuple[str, int | None
 
 def _parse_metrics_urls(table: Table) -> Mapping[int, str]:
     """Parse the `metrics` table into a metrics URL for each broker ID."""
-    urls = table.table_of("metrics")
+    urls = table.get_table("metrics")
     if urls is None:
         return {}
     for broker in urls.values:
         if not broker.isdecimal():
-            raise urls.bad(broker, "must be a broker ID")
-        if not str(urls.text_of(broker)).startswith(("http://", "https://")):
-            raise urls.bad(broker, "must be an http or https URL")
+            raise urls.error(broker, "must be a broker ID")
+        if not str(urls.get_string(broker)).startswith(("http://", "https://")):
+            raise urls.error(broker, "must be an http or https URL")
     return {int(broker): str(url) for broker, url in urls.values.items()}

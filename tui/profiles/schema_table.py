@@ -27,12 +27,12 @@ def schema_files(profile: Table) -> tuple[SchemaFile, ...]:
 
 def _parse_table(profile: Table, name: str, part: RecordPart) -> Iterator[SchemaFile]:
     """Yield a `SchemaFile` for each topic pattern in one schema table."""
-    table = profile.table_of(name)
+    table = profile.get_table(name)
     for topics in table.values if table is not None else ():
         assert table is not None
-        path, _, message = str(table.text_of(topics)).partition(_MESSAGE_SEPARATOR)
+        path, _, message = str(table.get_string(topics)).partition(_MESSAGE_SEPARATOR)
         if not path.strip():
-            raise table.bad(topics, "the file name is missing")
-        resolved_path = str(table.place_of(path.strip()))
+            raise table.error(topics, "the file name is missing")
+        resolved_path = str(table.resolve_path(path.strip()))
         for topic in patterns_in(table, topics, topics):
             yield SchemaFile(topic, resolved_path, message.strip() or None, part)

@@ -32,16 +32,16 @@ def secret_of(table: Table, name: str, *, may_ask: bool = True) -> Secret:
     Raises ConfigError if it is unreadable or empty, and PromptRequiredError if it needs user input while
     `may_ask` is false.
     """
-    source = table.table_of(name)
+    source = table.get_table(name)
     if source is None:
-        raise table.bad(name, "missing")
-    source.refuse_unknown(SOURCES)
+        raise table.error(name, "missing")
+    source.reject_unknown(SOURCES)
     if len(source.values) != 1:
-        raise table.bad(name, f"must have exactly one of {', '.join(SOURCES)}")
+        raise table.error(name, f"must have exactly one of {', '.join(SOURCES)}")
     ((kind, value),) = source.values.items()
     text = (_READERS if may_ask else _UNATTENDED_READERS)[kind](table, name, value)
     if not text:
-        raise table.bad(name, f"the secret is empty (source: {kind})")
+        raise table.error(name, f"the secret is empty (source: {kind})")
     return Secret(text)
 
 
@@ -53,22 +53,22 @@ def is_open_to_others(path: Path) -> bool:
 def _read_from_environment(table: Table, name: str, value: Any) -> str:
     """Return a secret from an environment variable. Raises ConfigError if the variable is not set."""
     if not isinstance(value, str) or value not in os.environ:
-        raise table.bad(name, f"the environment variable {value} is not set")
+        raise table.error(name, f"the environment variable {value} is not set")
     return os.environ[value].removeprefix("\ufeff").strip("\r\n")  # $(cat FILE) leaves a BOM and CR behind.
 
 
 def _read_from_file(table: Table, name: str, value: Any) -> str:
     """Return a secret from a file. Raises ConfigError if the file is unreadable or accessible to other users."""
-    path = table.place_of(str(value))
+    path = table.resolve_path(str(value))
     try:
         if is_open_to_others(path):
-            raise table.bad(name, f"{path} is accessible to other users. Restrict it with chmod 600")
+            raise table.error(name, f"{path} is accessible to other users. Restrict it with chmod 600")
     except OSError as error:
-        raise table.bad(name, f"{path} cannot be read: {(error.strerror or str(error)).lower()}") from None
+        raise table.error(name, f"{path} cannot be read: {(error.strerror or str(error)).lower()}") from None
     try:
         return read_text(path, largest=_MAX_SECRET_BYTES).strip("\n")
     except ConfigError as error:
-        raise table.bad(name, str(error)) from None
+        raise table.error(name, str(error)) from None
 
 
 def _read_from_command(table: Table, name: str, value: Any, *, may_ask: bool = True) -> str:
@@ -76,11 +76,11 @@ def _read_from_command(table: Table, name: str, value: Any, *, may_ask: bool = T
     try:
         argv = shlex.split(value) if isinstance(value, str) else value
     except ValueError:
-        raise table.bad(name, "the command has an unclosed quote") from None
+        raise table.error(name, "the command has an unclosed quote") from None
     if not argv or not isinstance(argv, list) or not all(isinstance(argument, str) for argument in argv):
-        raise table.bad(name, "command must be a string or a list of strings")
+        raise table.error(name, "command must be a string or a list of strings")
     # Without a terminal, a locked password manager fails instead of prompting.
-    make_error = table.bad if may_ask else partial(_prompt_required_error, table)
+    make_error = table.error if may_ask else partial(_prompt_required_error, table)
     try:
         result = subprocess.run(
             argv,
@@ -92,7 +92,7 @@ def _read_from_command(table: Table, name: str, value: Any, *, may_ask: bool = T
             env=None if may_ask else {key: text for key, text in os.environ.items() if key != "GPG_TTY"},
         )
     except (OSError, ValueError) as error:
-        raise table.bad(name, f"{argv[0]}: {getattr(error, 'strerror', None) or error}") from None
+        raise table.error(name, f"{argv[0]}: {getattr(error, 'strerror', None) or error}") from None
     except subprocess.TimeoutExpired:
         raise make_error(name, f"{argv[0]} did not finish within {_COMMAND_TIMEOUT_S:g}s") from None
     if result.returncode != 0:
@@ -100,13 +100,13 @@ def _read_from_command(table: Table, name: str, value: Any, *, may_ask: bool = T
     try:
         return text_of(result.stdout, f"the output of {argv[0]}").strip("\n")
     except ConfigError as error:
-        raise table.bad(name, str(error)) from None
+        raise table.error(name, str(error)) from None
 
 
 def _read_from_prompt(table: Table, name: str, value: Any) -> str:
     """Prompt for a secret on the terminal. Raises ConfigError if there is no terminal or the user cancels."""
     if not sys.stdin.isatty():
-        raise table.bad(
+        raise table.error(
             name, "cannot prompt for the secret without a terminal. Use env, file or command instead"
         )
     prompt = value if isinstance(value, str) and value else f"{'.'.join((*table.path, name))}: "

@@ -20,11 +20,11 @@ def patterns_in(table: Table, name: str, text: str) -> tuple[str, ...]:
     patterns = tuple(part for part in _SEPARATORS.split(text) if part)
     for pattern in patterns:
         if not _PATTERN.fullmatch(pattern):
-            raise table.bad(
+            raise table.error(
                 name, f"{pattern!r} cannot match any topic. The only wildcards are * and ?, as in payments*"
             )
     if not patterns:
-        raise table.bad(name, "the topic pattern is empty")
+        raise table.error(name, "the topic pattern is empty")
     return patterns
 
 

@@ -69,7 +69,7 @@ def _resolve_time_of_day(text: str, playing: Playing, times: Times) -> float:
     recording.
     """
     clock = Times(is_utc=True) if text.lower().endswith(("z", "utc")) else times
-    today = clock.moment(playing.at).date()
+    today = clock.to_datetime(playing.at).date()
     first = _parse_timestamp(f"{today} {text}", playing, times)
     for day in sorted(range(-7, 8), key=abs):
         with suppress(NotAMoment):  # A clock change skipped or repeated the time on that day.

@@ -6,6 +6,7 @@ from dataclasses import replace
 from datetime import UTC, datetime, tzinfo
 from typing import Final
 
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 LATEST_S: Final = 250_000_000_000
@@ -14,6 +15,7 @@ microseconds or nanoseconds.
 """
 
 
+@method_aliases(moment="to_datetime")
 @frozen
 class Times:
     """A formatter for timestamps (seconds since the epoch) in local time or UTC."""
@@ -36,7 +38,7 @@ class Times:
         """Return the zone in which times are displayed and typed times are parsed, or None for the system's."""
         return UTC if self.is_utc else self.zone
 
-    def moment(self, at: float) -> datetime:
+    def to_datetime(self, at: float) -> datetime:
         """Convert a timestamp to a datetime in the displayed zone."""
         return datetime.fromtimestamp(at, UTC).astimezone(self.shown_zone)
 
@@ -44,14 +46,14 @@ class Times:
         """Format a timestamp in at most eight cells: `13:58:29` today, `Nov 12` this year, or else `2024-11`."""
         if at > LATEST_S:
             return "?"
-        when, today = self.moment(at), self.moment(now)
+        when, today = self.to_datetime(at), self.to_datetime(now)
         if when.date() == today.date():
             return f"{when:%H:%M:%S}"
         return f"{when:%b %d}" if when.year == today.year else f"{when:%Y-%m}"
 
     def clock(self, at: float) -> str:
         """Format a timestamp as `13:58:29`, followed by `Z` in UTC."""
-        return f"{self.moment(at):%H:%M:%S}{'Z' if self.is_utc else ''}"
+        return f"{self.to_datetime(at):%H:%M:%S}{'Z' if self.is_utc else ''}"
 
     def exact(self, at: float, now: float) -> str:
         """Format a timestamp in at most twelve cells: `13:58:29.002` today, `Nov 12 13:58` this year, or else
@@ -59,11 +61,11 @@ class Times:
         """
         if at > LATEST_S:
             return "?"
-        when, today = self.moment(at), self.moment(now)
+        when, today = self.to_datetime(at), self.to_datetime(now)
         if when.date() == today.date():
             return f"{when:%H:%M:%S}.{when.microsecond // 1000:03}"
         return f"{when:%b %d %H:%M}" if when.year == today.year else f"{when:%Y-%m-%d}"
 
     def full(self, at: float) -> str:
         """Format a timestamp with its date and zone, as in `2026-11-23 13:58:29 CET`."""
-        return f"{self.moment(at):%Y-%m-%d %H:%M:%S %Z}"
+        return f"{self.to_datetime(at):%Y-%m-%d %H:%M:%S %Z}"

@@ -45,7 +45,7 @@ class DetailedTableView(TableView):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self.detail_panel = Details(self._tell)
+        self.detail_panel = Details(self._refresh_details)
         self.detail_panel.display = False
         self._detail_rebuilder: Rebuild[Sequence[Line]] = Rebuild(self, self.details, self.detail_panel.show)
 
@@ -68,7 +68,7 @@ class DetailedTableView(TableView):
     @on(BigTable.Highlighted)
     def _handle_row_highlighted(self) -> None:
         """Refresh the detail panel when the cursor moves to another row."""
-        self._tell()
+        self._refresh_details()
 
     def _update_layout(self) -> None:
         """Divide the height between the table and the detail panel, and hide the panel if it does not fit."""
@@ -80,12 +80,12 @@ class DetailedTableView(TableView):
             self.table.styles.height = table_height
         if self.detail_panel.display != shows_details:
             self.detail_panel.display = shows_details
-        self._tell()
+        self._refresh_details()
 
-    def _tell(self) -> None:
+    def _refresh_details(self) -> None:
         """Schedule a rebuild of the detail panel if it is visible and a row is selected."""
         if self.detail_panel.display and self.table.cursor_key is not None:
-            self._detail_rebuilder.ask()
+            self._detail_rebuilder.request()
 
     @property
     def detail_height(self) -> int:

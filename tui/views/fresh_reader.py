@@ -9,6 +9,7 @@ from textual.widget import Widget
 
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.common.errors import AdapterError
+from ktui.aliases import method_aliases
 from ktui.tui.console.asking import on_feed
 from ktui.tui.console.state import ConsoleState
 
@@ -20,6 +21,7 @@ RETRY_S: Final = 10.0
 """The longest wait before a failed request is retried, regardless of its normal period."""
 
 
+@method_aliases(keep_fresh="refresh_if_due", make_stale="invalidate")
 class FreshReader(Generic[T]):
     """A cache for the result of one request, which is repeated when the owning view finds it out of date.
 
@@ -57,7 +59,7 @@ class FreshReader(Generic[T]):
         self._failing_since = 0.0
         self._received_at: float | None = None
 
-    def keep_fresh(self) -> None:
+    def refresh_if_due(self) -> None:
         """Start a background request if the period has elapsed or the user has requested a refresh.
 
         Does nothing while a request is in flight, the console is paused or the brokers are not loaded yet.
@@ -79,7 +81,7 @@ class FreshReader(Generic[T]):
             self._run_request(), group=f"fresh-{id(self)}", exclusive=True, exit_on_error=False
         )
 
-    def make_stale(self) -> None:
+    def invalidate(self) -> None:
         """Make the next refresh due immediately, for example because the request has changed. The value is kept."""
         self._requested_at = None
 

@@ -8,6 +8,8 @@ from typing import Final
 from textual.timer import Timer
 from textual.widget import Widget
 
+from ktui.aliases import method_aliases
+
 QUICK_S: Final = 0.1
 RACING_S: Final = 0.25
 """The interval between redraws while each redraw replaces every line, which is too fast to read anyway."""
@@ -15,6 +17,7 @@ SLOWEST_S: Final = 2.0
 _LATE_THRESHOLD_S: Final = 0.15
 
 
+@method_aliases(ask="request_draw")
 class Pacing:
     """A rate limiter that coalesces redraw requests.
 
@@ -31,7 +34,7 @@ class Pacing:
         self._drawn_at = -SLOWEST_S
         self.gap_s = QUICK_S
 
-    def ask(self) -> None:
+    def request_draw(self) -> None:
         """Draw now if the interval since the last redraw has elapsed, or schedule a single redraw for then."""
         if self._timer is not None:
             return

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from textual.containers import Vertical
 
+from ktui.aliases import method_aliases
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screens import BY_NAME
 from ktui.tui.console.state import ConsoleState
@@ -24,6 +25,7 @@ def view_of(screen: str, *, is_choice: bool = False) -> type[View]:
     return view
 
 
+@method_aliases(pinned="pinned_topics")
 class Pages(Vertical):
     """A container that creates each view on first use, caches it and shows one view at a time."""
 
@@ -35,7 +37,7 @@ class Pages(Vertical):
         super().__init__(self.view)
 
     def on_mount(self) -> None:
-        self.view.show_place(self._first)
+        self.view.show_location(self._first)
 
     def _create_view(self, location: Place) -> View:
         """Create and cache the view for a location."""
@@ -44,10 +46,10 @@ class Pages(Vertical):
         self._views[location.screen, is_choice] = view
         return view
 
-    def pinned(self) -> Iterator[str]:
+    def pinned_topics(self) -> Iterator[str]:
         """Yield the topics that are marked in any view."""
         for view in self._views.values():
-            yield from view.pinned()
+            yield from view.pinned_topics()
 
     async def show(self, place: Place, places: Sequence[Place] = ()) -> None:
         """Switch to the view for `place`, mounting it if necessary. `places` is the navigation history."""
@@ -61,7 +63,7 @@ class Pages(Vertical):
             if previous is not view:
                 previous.hide()
             view.places = places
-            view.show_place(place)
+            view.show_location(place)
 
 
 def _needs_picker(location: Place) -> bool:

@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from textual import on
 from textual.widget import Widget
 
+from ktui.aliases import method_aliases
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
@@ -20,6 +21,7 @@ from ktui.widgets.tables.rows import EMPTY_MODEL
 from ktui.widgets.text.cells import Line, Run, Tone, plain
 
 
+@method_aliases(begin="set_subject")
 class TabbedView(View):
     """A view of one resource, with a summary at the top and a table for each tab below it."""
 
@@ -44,24 +46,24 @@ class TabbedView(View):
         """Return the table of the active tab."""
         return self.tables[self.tab]
 
-    def begin(self, subject: str) -> None:
+    def set_subject(self, subject: str) -> None:
         """Switch to another resource, and reset the active tab, the filter and all tables."""
         self.subject, self.tab, self.name_filter = subject, next(iter(self.tables)), NameFilter()
         for table in self.tables.values():
             table.show(EMPTY_MODEL)
             table.move_to_index(0)
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Show the location's resource, and activate the tab named by its `aspect` if there is one."""
         if str(place.subject) != self.subject:
-            self.begin(str(place.subject))
+            self.set_subject(str(place.subject))
         if place.aspect is not None and place.aspect in self.tables:
             self.tab = place.aspect
-        super().show_place(place)
+        super().show_location(place)
 
     def update_view(self) -> None:
         """Refresh the parts common to all tabs. Subclasses fill the active table before calling this."""
-        self.table.empty_text = self.unless_paused(self.table.empty_text)
+        self.table.empty_text = self.replace_if_paused(self.table.empty_text)
         super().update_view()
 
     def focus_content(self) -> None:
@@ -112,7 +114,7 @@ class TabbedView(View):
         event.stop()
         super().update_view()
 
-    def copied_text(self) -> str | None:
+    def clipboard_text(self) -> str | None:
         """Return the selected row as tab-separated text, or the resource's name if no row is selected."""
         if self.table.cursor_key is None:
             return safe(self.subject)

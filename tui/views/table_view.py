@@ -8,6 +8,7 @@ from typing import ClassVar
 from textual import on
 from textual.widget import Widget
 
+from ktui.aliases import method_aliases
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.cells.rates import IN_TABLES, SparkWidths
 from ktui.tui.console.state import ConsoleState
@@ -25,6 +26,9 @@ SAME_ROWS_S = 10.0
 """The interval at which rows are rebuilt even if nothing changed, so that idle topics' sparklines fill up."""
 
 
+@method_aliases(
+    rows_tell_time="has_time_dependent_rows", shown_marks="effective_marks", shown_sort="effective_sort"
+)
 class TableView(View):
     """A view of one large table with sorting, filtering and row marking.
 
@@ -48,7 +52,7 @@ class TableView(View):
         self.name_filter = NameFilter()
         self.marks: frozenset[Hashable] = frozenset()
         """The keys of the marked rows, including rows that are not visible."""
-        self.table = BigTable(self.COLUMNS, sort=self.shown_sort)
+        self.table = BigTable(self.COLUMNS, sort=self.effective_sort)
         self.table.can_mark = self.CAN_MARK
         self.rebuild: Rebuild[RowModel] = Rebuild(self, self.build, self.show_model)
         self._built_from = (state.rates, state.groups)
@@ -63,11 +67,11 @@ class TableView(View):
     @property
     def spark_width(self) -> int:
         """Return the sparkline width for the current terminal width."""
-        return self.SPARKS.at(self.room)
+        return self.SPARKS.at(self.available_width)
 
     def on_resize(self) -> None:
         self._fit_columns()
-        self.rebuild.ask()  # Other rows may now be visible, and their data may have to be requested.
+        self.rebuild.request()  # Other rows may now be visible, and their data may have to be requested.
 
     def _fit_columns(self) -> None:
         """Fit the columns to the width of the terminal."""
@@ -85,7 +89,7 @@ class TableView(View):
 
     def show_model(self, model: RowModel) -> None:
         """Display a newly built row model. After a filter change, move the cursor to an exact match if there is one."""
-        self.table.empty_text = self.unless_paused(self.empty_text(model))
+        self.table.empty_text = self.replace_if_paused(self.empty_text(model))
         previous_key = self.table.cursor_key
         self.table.show(model)
         if self._has_new_filter:
@@ -103,7 +107,7 @@ class TableView(View):
         if not self.state.snapshot.is_loaded:
             return "Nothing has been loaded yet."
         if not self.name_filter.is_empty:
-            return self.name_filter.nothing_text
+            return self.name_filter.no_match_message
         if self.state.snapshot.sees_no_topic:
             return NO_TOPIC_SEEN
         return "Nothing to show."
@@ -112,36 +116,40 @@ class TableView(View):
         """Drop obsolete marks, refresh the title and schedule a rebuild of the rows."""
         self._end_used_marks()
         if self.marks and self.state.newest.is_loaded:
-            self.marks = frozenset(filter(self._is_there, self.marks))
+            self.marks = frozenset(filter(self._is_mark_valid, self.marks))
         super().update_view()
         self._built_from, self._built_at = (self.state.rates, self.state.groups), self.state.monotonic()
-        self.rebuild.ask()
+        self.rebuild.request()
 
     def tick(self) -> None:
         """Refresh the view once per second, rebuilding the rows only if they may have changed."""
         rates, groups = self._built_from
         is_same = groups is self.state.groups and self.state.rates.is_like(rates)
         is_same = is_same and self._changes_done == self.state.changes_done
-        if self.rows_tell_time or not is_same or self.state.monotonic() - self._built_at >= SAME_ROWS_S:
+        if (
+            self.has_time_dependent_rows
+            or not is_same
+            or self.state.monotonic() - self._built_at >= SAME_ROWS_S
+        ):
             self.update_view()
         else:
             super().update_view()
 
     @property
-    def rows_tell_time(self) -> bool:
+    def has_time_dependent_rows(self) -> bool:
         """Return whether the rows can change while the cluster and its rates stay the same."""
         return True
 
     def rebuild_from_start(self) -> None:
         """Restart the row rebuild from scratch, because the user has changed which rows to show or their order."""
         super().update_view()
-        self.rebuild.ask(from_start=True)
+        self.rebuild.request(from_start=True)
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Fit the columns to the terminal and show the view at the given location."""
         self._fit_columns()
-        super().show_place(place)
-        self.table.sort = self.shown_sort
+        super().show_location(place)
+        self.table.sort = self.effective_sort
 
     # Filtering and sorting
 
@@ -158,11 +166,11 @@ class TableView(View):
     def set_sort(self, column: str, is_descending: bool) -> None:
         """Sort by a column and rebuild the rows. `is_descending` reverses the column's default direction."""
         self.sort = (column, is_descending)
-        self.table.sort = self.shown_sort
+        self.table.sort = self.effective_sort
         self.rebuild_from_start()
 
     @property
-    def shown_sort(self) -> tuple[str, bool] | None:
+    def effective_sort(self) -> tuple[str, bool] | None:
         """Return the sort column and whether the order is descending, or None if the table is not sortable."""
         column, is_reversed = self.sort
         return (column, is_reversed != (column in self.GREATEST_FIRST)) if self.SORTS else None
@@ -176,20 +184,20 @@ class TableView(View):
 
     def sort_remark(self) -> Line:
         """Return the title-line note that shows the sort column and direction."""
-        if self.shown_sort is None:
+        if self.effective_sort is None:
             return ()
-        column, is_descending = self.shown_sort
+        column, is_descending = self.effective_sort
         title = next((spec.title for spec in self.COLUMNS if spec.key == column), column).strip().lower()
         return (Run(f"sort: {title} {'↓' if is_descending else '↑'}", Tone.MUTED),)
 
     def mark_remark(self) -> Line:
         """Return the title-line note that counts the marked rows and the marked rows that are hidden."""
-        if hidden := len(self.marks) - len(self.shown_marks):
-            return (Run(f"{len(self.shown_marks):,} marked, {hidden:,} hidden", Tone.WARN),)
+        if hidden := len(self.marks) - len(self.effective_marks):
+            return (Run(f"{len(self.effective_marks):,} marked, {hidden:,} hidden", Tone.WARN),)
         return (Run(f"{len(self.marks):,} marked", Tone.ACCENT),) if self.marks else ()
 
     @property
-    def shown_marks(self) -> frozenset[Hashable]:
+    def effective_marks(self) -> frozenset[Hashable]:
         """Return the marks that a change applies to, which excludes rows hidden by a filter or a key such as `z`."""
         if not self.HAS_FILTER:
             return self.marks
@@ -220,7 +228,7 @@ class TableView(View):
         if self._changes_done != self.state.changes_done:
             self._changes_done, self.marks = self.state.changes_done, frozenset()
 
-    def _is_there(self, marked: Hashable) -> bool:
+    def _is_mark_valid(self, marked: Hashable) -> bool:
         """Return whether a marked topic or partition still exists in the cluster."""
         name, index = marked if isinstance(marked, tuple) else (marked, 0)
         topic = self.state.newest.topics.get(name)
@@ -233,10 +241,10 @@ class TableView(View):
 
     # Commands
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the names of the copy, history, filter, mark and sort commands that currently apply."""
         offered = {"copy"} if self.table.cursor_key is not None else set()
-        if self.history_here() is not None:
+        if self.history_location() is not None:
             offered.add("history")
         if self.HAS_FILTER:
             offered.add("filter")
@@ -268,7 +276,7 @@ class TableView(View):
         super().update_view()
         self.post_message(OthersInSight())
 
-    def copied_text(self) -> str | None:
+    def clipboard_text(self) -> str | None:
         """Return the selected row as tab-separated text, or None if no row is selected."""
         if self.table.cursor_key is None:
             return None

@@ -8,6 +8,7 @@ from typing import Final
 from ktui.adapters.problems.book import ProblemsView
 from ktui.adapters.problems.model import Problem, Severity
 from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineView
+from ktui.aliases import method_aliases
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screens import BY_NAME as SCREENS
@@ -21,10 +22,11 @@ from ktui.widgets.text.cells import Run, Tone
 _NUMBERED_NAMES: Final = frozenset(screen.name for screen in NUMBERED)
 
 
+@method_aliases(follow="update_tabs")
 class ScreenTabs(TabBar):
     """The tab bar that lists the numbered screens."""
 
-    def follow(self, state: ConsoleState, offered: Collection[str], places: Sequence[Place]) -> None:
+    def update_tabs(self, state: ConsoleState, offered: Collection[str], places: Sequence[Place]) -> None:
         """Refresh the tabs, their badges and the active tab. `places` is the navigation history."""
         badges = news_of(state.problems, state.timeline)
         useful = {
@@ -59,7 +61,7 @@ def news_of(problems: ProblemsView, timeline: TimelineView = EMPTY_TIMELINE) -> 
     badges = {
         screen.name: _problem_badge(problems.of(*screen.problems)) for screen in NUMBERED if screen.problems
     }
-    badges["problems"] = _problem_badge(problems.wrong)
+    badges["problems"] = _problem_badge(problems.counted_problems)
     badges["events"] = _event_badge(timeline)
     return {screen: run for screen, run in badges.items() if run is not None}
 

@@ -14,6 +14,7 @@ from textual.worker import Worker, WorkerState
 from ktui.adapters.cluster.model import INTERNAL_TOPIC, Fault
 from ktui.adapters.groups.view import NOTHING, Wanted
 from ktui.adapters.live.picture import ClusterPicture
+from ktui.aliases import method_aliases
 from ktui.tui.actions.command_kinds import NotUnderstood
 from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.page_stack import Place, ScreenName
@@ -37,6 +38,26 @@ OF_CONTROLLER: Final = frozenset({"reassignments"})
 """The reads that are expected to fail while the cluster has no controller."""
 
 
+@method_aliases(
+    chosen="current_selection",
+    chosen_for="selection_for_command",
+    copied_text="clipboard_text",
+    first_keys="priority_keys",
+    history_here="history_location",
+    keep_filter="retain_filter",
+    leads="location_for_command",
+    looked_at="visible_topics",
+    offers="offered_commands",
+    picture="cluster_state",
+    pinned="pinned_topics",
+    room="available_width",
+    run_typed="run_with_argument",
+    select_for="select_row_for",
+    show_place="show_location",
+    topic_here="current_topic",
+    try_filter="preview_filter",
+    unless_paused="replace_if_paused",
+)
 class View(Vertical):
     """The base class for a console screen, with a title line, content and a panel that lists read failures.
 
@@ -73,7 +94,7 @@ class View(Vertical):
         """Return the widgets to place between the title line and the read failures."""
         raise NotImplementedError
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Make the view visible at the given location, refresh it and focus its content."""
         self._input_count_when_shown = self._input_count
         self.is_shown = True
@@ -96,7 +117,7 @@ class View(Vertical):
         """
         self.show_title()
         self.show_faults()
-        offers = self.offers(), self.first_keys()
+        offers = self.offered_commands(), self.priority_keys()
         if offers != self._last_commands:
             self._last_commands = offers
             self.post_message(OffersChanged())
@@ -106,7 +127,7 @@ class View(Vertical):
         self.update_view()
 
     @property
-    def picture(self) -> ClusterPicture:
+    def cluster_state(self) -> ClusterPicture:
         """Return the cluster state that is being displayed."""
         return self.state.picture
 
@@ -124,11 +145,11 @@ class View(Vertical):
         return self._input_count == self._input_count_when_shown
 
     @property
-    def room(self) -> int:
+    def available_width(self) -> int:
         """Return the terminal width in cells, which is known even before the view has been laid out."""
         return self.app.size.width
 
-    def unless_paused(self, text: str) -> str:
+    def replace_if_paused(self, text: str) -> str:
         """Return `text`, or a pause notice if `text` is a loading message and the console is paused.
 
         A loading message, such as `Reading…`, ends with an ellipsis. It would be misleading while paused,
@@ -152,14 +173,14 @@ class View(Vertical):
         """Return the title-line note that shows the active filter, or the reason why it is invalid."""
         return ()
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the names of the view-specific commands that are currently available."""
         return frozenset()
 
     def run_command(self, name: str) -> None:
         """Run one of the commands that this view offers."""
 
-    def looked_at(self) -> Collection[str]:
+    def visible_topics(self) -> Collection[str]:
         """Return the names of the topics that are currently visible in this view."""
         return ()
 
@@ -167,42 +188,42 @@ class View(Vertical):
         """Return the consumer group data that must be polled for this view."""
         return NOTHING
 
-    def first_keys(self) -> Mapping[str, str]:
+    def priority_keys(self) -> Mapping[str, str]:
         """Return the commands that the key bar lists first, mapped to their labels. The default is `KEYS`."""
         return self.KEYS
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the topic under the cursor or the topic being shown, or None if there is neither."""
         return None
 
-    def select_for(self, command: str) -> None:
+    def select_row_for(self, command: str) -> None:
         """Move the cursor to a row that recommends `command`, if the command does not apply to the selected row."""
 
-    def leads(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Place | None:
         """Return the location that `command` opens from the selected row, or None to use the command's default."""
         return None
 
-    def history_here(self) -> Place | None:
+    def history_location(self) -> Place | None:
         """Return the location of the selected resource's history, or None if it has no history."""
-        topic = self.topic_here()
+        topic = self.current_topic()
         return None if topic is None else Place(ScreenName.TOPIC, topic, "history")
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the selected resources, which a change command would apply to."""
-        topic = self.topic_here()
+        topic = self.current_topic()
         return Selection() if topic is None else Selection(topics=(topic,))
 
-    def chosen_for(self, command: str) -> Selection:
+    def selection_for_command(self, command: str) -> Selection:
         """Return the resources that `command` applies to. The default is the current selection."""
         del command
-        return self.chosen()
+        return self.current_selection()
 
-    def pinned(self) -> Collection[str]:
+    def pinned_topics(self) -> Collection[str]:
         """Return the topics marked in this view, whose partition history is kept even while they are not visible."""
-        selection = self.chosen()
+        selection = self.current_selection()
         return selection.topics or tuple(selection.partitions) if selection.is_marked else ()
 
-    def copied_text(self) -> str | None:
+    def clipboard_text(self) -> str | None:
         """Return the text for the copy command, or None if there is nothing to copy."""
         return None
 
@@ -215,23 +236,23 @@ class View(Vertical):
     def set_filter(self, text: str) -> None:
         """Apply a filter, so that only matching rows are shown."""
 
-    def keep_filter(self, text: str) -> None:
+    def retain_filter(self, text: str) -> None:
         """Keep a partly typed filter when the user leaves the screen."""
         self.set_filter(text)
 
-    def try_filter(self, text: str) -> None:
+    def preview_filter(self, text: str) -> None:
         """Apply a filter while the user is still typing it."""
         self.set_filter(text)
 
     # Screen-specific commands
 
-    def run_typed(self, name: str, argument: str) -> str:
+    def run_with_argument(self, name: str, argument: str) -> str:
         """Run a screen-specific command with a typed argument, and return a message that describes the result.
 
         Raises `CommandError` if the view does not support the command.
         """
         screen = "Problems" if name == "put-off" else "Records"
-        raise NotUnderstood(f"{BY_NAME[name].spoken} works only on the {screen} screen.")
+        raise NotUnderstood(f"{BY_NAME[name].display_name} works only on the {screen} screen.")
 
     def change_pace(self, factor: float) -> str | None:
         """Adjust the view's own read rate and return a message, or None if the change applies to the whole console.
@@ -246,7 +267,7 @@ class View(Vertical):
         """Draw the title line: the title, the filter, the breadcrumbs and the notes."""
         title, filtered = self.title(), self.filter_remark()
         # Next to a long title, the filter would be truncated first.
-        is_right = cell_width(title) + cell_width(filtered) > 2 * self.room // 3
+        is_right = cell_width(title) + cell_width(filtered) > 2 * self.available_width // 3
         segments = [StatusSegment(title), StatusSegment(filtered, grow_right=is_right)]
         if filtered and not is_right:
             segments.append(StatusSegment((Run("esc to clear", Tone.MUTED),), rank=2))

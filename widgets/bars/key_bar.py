@@ -59,6 +59,6 @@ class KeyBar(LineWidget):
             if start <= event.x < end - GAP <= self.size.width:
                 self.app.simulate_key(_textual_key_name(key))
 
-    def arranged(self, width: int) -> Line:
+    def build_line(self, width: int) -> Line:
         """Return the key hints that fit in `width` cells."""
         return arrange(self._keys, width)

@@ -31,6 +31,6 @@ class StatusLine(LineWidget):
             self._segments = new_segments
             self.repaint_changed()
 
-    def arranged(self, width: int) -> Line:
+    def build_line(self, width: int) -> Line:
         """Return the segments laid out in `width` cells."""
         return arrange(self._segments, width)

@@ -114,7 +114,7 @@ class TabBar(LineWidget):
             self._tabs, self._current = new_tabs, current
             self.repaint_changed()
 
-    def arranged(self, width: int) -> Line:
+    def build_line(self, width: int) -> Line:
         """Return the tabs laid out in `width` cells."""
         return tuple(run for _, runs in arrange(self._tabs, self._current, width) for run in runs)
 

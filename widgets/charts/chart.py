@@ -136,7 +136,7 @@ class Chart(Widget):
     def notify_style_update(self) -> None:
         """Discard the cached styles and strips after a style change."""
         super().notify_style_update()
-        self._tones.forget()
+        self._tones.invalidate()
         self._series_styles.clear()
         self._strips = ()
 

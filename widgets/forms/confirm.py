@@ -12,6 +12,7 @@ from textual.containers import Horizontal
 from textual.message import Message
 from textual.widget import Widget
 
+from ktui.aliases import method_aliases
 from ktui.widgets.forms.dialog import Dialog
 from ktui.widgets.forms.line_input import LineInput
 from ktui.widgets.forms.push_button import PushButton
@@ -24,6 +25,7 @@ MOST_STATUS_LINES = 6
 _READ_FIRST = "Nothing has changed yet. Review the plan, then press enter again."
 
 
+@method_aliases(confirmed="handle_confirmation", make_way="close_for_typeahead")
 class ConfirmName(Dialog[bool]):
     """A dialog that confirms an action only after the user types the full name.
 
@@ -151,7 +153,7 @@ class ConfirmName(Dialog[bool]):
         self._cancel.focus()
         self.call_after_refresh(self.fit_scrolling_part)
 
-    def confirmed(self) -> None:
+    def handle_confirmation(self) -> None:
         """Post `Confirmed` if the dialog stays open, or otherwise dismiss it with True."""
         if self._keep_open:
             self.post_message(self.Confirmed(self))
@@ -167,10 +169,10 @@ class ConfirmName(Dialog[bool]):
         is_bound = event.key in self.active_bindings or event.key in AT_ONCE
         if self._was_confirmed and self._keep_open and not is_bound and isinstance(self.app, KeysInOrder):
             event.stop()
-            self.make_way()
-            self.app.give_back(event)
+            self.close_for_typeahead()
+            self.app.requeue_key(event)
 
-    def make_way(self) -> None:
+    def close_for_typeahead(self) -> None:
         """Close the dialog because the user is already typing into the screen below."""
         self.action_leave()
 
@@ -199,7 +201,7 @@ class ConfirmName(Dialog[bool]):
         self._act.block("confirmed")
         self._cancel.set_label("Continue in background")
         self._cancel.focus()
-        self.confirmed()
+        self.handle_confirmation()
 
     @on(LineInput.Changed)
     def _handle_name_changed(self, event: LineInput.Changed) -> None:

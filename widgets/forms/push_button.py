@@ -65,7 +65,7 @@ class PushButton(LineWidget, can_focus=True):
             self.disabled = False
             self.refresh(layout=True)
 
-    def arranged(self, width: int) -> Line:
+    def build_line(self, width: int) -> Line:
         """Return the label in brackets, or muted with the reason if the button is blocked."""
         if self._blocked_reason:
             return line(Run(f"  {self._label} ({self._blocked_reason})  ", Tone.MUTED))
@@ -76,7 +76,7 @@ class PushButton(LineWidget, can_focus=True):
         return strip.apply_style(Style(reverse=True)) if self.has_focus else strip
 
     def get_content_width(self, container: Size, viewport: Size) -> int:
-        return cell_width(self.arranged(0))
+        return cell_width(self.build_line(0))
 
     def on_click(self) -> None:
         self.action_press()

@@ -12,6 +12,7 @@ from textual.strip import Strip
 from textual.widgets import TextArea
 from textual.widgets.text_area import Edit, EditResult
 
+from ktui.aliases import method_aliases
 from ktui.widgets.forms.line_input import printable
 from ktui.widgets.lines.line_widget import LineWidget
 from ktui.widgets.text.cells import Line, Run, Tone, line
@@ -19,6 +20,7 @@ from ktui.widgets.text.cells import Line, Run, Tone, line
 LINES_HEIGHT = 3
 
 
+@method_aliases(line_here="text_before_cursor")
 class LinesInput(TextArea):
     """A multi-line plain text input. Tab moves the focus out of it."""
 
@@ -41,14 +43,14 @@ class LinesInput(TextArea):
         self._words = tuple(words)
 
     @property
-    def line_here(self) -> str:
+    def text_before_cursor(self) -> str:
         """Return the current line up to the cursor."""
         row, column = self.cursor_location
         return str(self.document.get_line(row))[:column]
 
     def action_complete(self) -> None:
         """Complete the current line to the longest common prefix of the matching words."""
-        prefix = self.line_here
+        prefix = self.text_before_cursor
         matches = [word for word in self._words if word.startswith(prefix)]
         if matches:
             self.insert(_common_prefix(matches)[len(prefix) :])
@@ -118,7 +120,7 @@ class Choice(LineWidget, can_focus=True):
             self._index = self._choices.index(value)
             self.repaint_changed()
 
-    def arranged(self, width: int) -> Line:
+    def build_line(self, width: int) -> Line:
         """Return the selected value, with an arrow on each side that has more choices."""
         before = "◂ " if self._index else "  "
         after = " ▸" if self._index + 1 < len(self._choices) else ""

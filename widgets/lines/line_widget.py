@@ -6,12 +6,14 @@ from textual.geometry import Region, Size
 from textual.strip import Strip
 from textual.widget import Widget
 
+from ktui.aliases import method_aliases
 from ktui.widgets.text.cells import Line
 from ktui.widgets.text.fitting import cell_width
 from ktui.widgets.text.painting import line_strip
 from ktui.widgets.text.tones import ToneStyles, tone_css
 
 
+@method_aliases(arranged="build_line")
 class LineWidget(Widget):
     """The base class for widgets that lay out their content on one line."""
 
@@ -25,7 +27,7 @@ class LineWidget(Widget):
         self._tones = ToneStyles(self)
         self._last_strip: Strip | None = None
 
-    def arranged(self, width: int) -> Line:
+    def build_line(self, width: int) -> Line:
         """Return the widget's content laid out for `width` cells. Subclasses must implement this."""
         raise NotImplementedError
 
@@ -43,12 +45,12 @@ class LineWidget(Widget):
     def notify_style_update(self) -> None:
         """Discard the cached tone styles after a style change."""
         super().notify_style_update()
-        self._tones.forget()
+        self._tones.invalidate()
 
     def _build_strip(self) -> Strip:
         """Return the widget's line as a strip of its current width."""
         width = self.size.width
-        return line_strip(self.arranged(width), width, self._tones)
+        return line_strip(self.build_line(width), width, self._tones)
 
 
 class Note(LineWidget):
@@ -67,7 +69,7 @@ class Note(LineWidget):
             self._content = content
             self.refresh(layout=width_changed)
 
-    def arranged(self, width: int) -> Line:
+    def build_line(self, width: int) -> Line:
         """Return the content unchanged, whatever the width."""
         return self._content
 

@@ -114,7 +114,7 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
     def notify_style_update(self) -> None:
         """Discard the cached styles and strips after a style change."""
         super().notify_style_update()
-        self._tones.forget()
+        self._tones.invalidate()
         self._painted.clear()
 
     def render_line(self, y: int) -> Strip:

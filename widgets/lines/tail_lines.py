@@ -10,6 +10,7 @@ from textual.message import Message
 from textual.strip import Strip
 from textual.widget import Widget
 
+from ktui.aliases import method_aliases
 from ktui.widgets.tables.regions import line_regions
 from ktui.widgets.text.cells import SELECTED_MARK, Line, Run, Tone, line
 from ktui.widgets.text.fitting import fit_line
@@ -49,6 +50,7 @@ class NoLines:
         raise LookupError(number)
 
 
+@method_aliases(show_anew="restart_with")
 class TailLines(Widget, can_focus=True):
     """A widget that follows the newest lines of a stream, or pauses with a cursor on one line.
 
@@ -122,7 +124,7 @@ class TailLines(Widget, can_focus=True):
             self._shown = source
         self.redraw()
 
-    def show_anew(self, source: LineSource) -> None:
+    def restart_with(self, source: LineSource) -> None:
         """Switch to an unrelated source and follow it from its end."""
         self._newest = self._shown = source
         self.is_following = True
@@ -203,7 +205,7 @@ class TailLines(Widget, can_focus=True):
     def notify_style_update(self) -> None:
         """Discard the cached styles and strips after a style change."""
         super().notify_style_update()
-        self._tones.forget()
+        self._tones.invalidate()
         self._painted = []
         self._strip_cache.clear()
         self.refresh()

@@ -8,6 +8,7 @@ from typing import Final
 
 from rich.cells import cell_len
 
+from ktui.aliases import method_aliases
 from ktui.widgets.output.looks import PLAIN, CellLook, blank_look, step
 
 _SINGLE_WIDTH: Final = re.compile(
@@ -21,6 +22,7 @@ _MIN_SKIP: Final = 4
 """The minimum number of unchanged cells worth skipping. Shorter gaps are cheaper to rewrite."""
 
 
+@method_aliases(become="copy_from")
 class CellRow:
     """The characters and styles of a terminal row, by column.
 
@@ -51,7 +53,7 @@ class CellRow:
         self.looks[start:end] = [blank if cell == " " else look for cell in self.characters[start:end]]
         return end
 
-    def become(self, other: CellRow) -> None:
+    def copy_from(self, other: CellRow) -> None:
         """Overwrite this row with the contents of `other`."""
         self.characters[:] = other.characters
         self.looks[:] = other.looks

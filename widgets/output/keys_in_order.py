@@ -17,6 +17,8 @@ from textual.app import App
 from textual.command import CommandPalette
 from textual.message_pump import MessagePump
 
+from ktui.aliases import method_aliases
+
 Result = TypeVar("Result")
 Typed = events.Key | events.Paste
 LOOK_S: Final = 0.02
@@ -34,6 +36,7 @@ ALIVE_S: Final = 0.5
 """The interval between checks that a widget is still running while waiting for its queue."""
 
 
+@method_aliases(forget_text="discard_queued_text", give_back="requeue_key")
 class KeysInOrder(App[Result]):
     """An app that queues each key until the previous one has been fully handled.
 
@@ -53,7 +56,7 @@ class KeysInOrder(App[Result]):
         """Return whether any keys or pastes are queued."""
         return bool(self._keys)
 
-    def forget_text(self) -> bool:
+    def discard_queued_text(self) -> bool:
         """Discard the queued text and return True, or return False if a non-printable key is queued.
 
         Nothing is discarded in the second case.
@@ -63,7 +66,7 @@ class KeysInOrder(App[Result]):
         self._keys.clear()
         return True
 
-    def give_back(self, event: events.Key) -> None:
+    def requeue_key(self, event: events.Key) -> None:
         """Put a key at the front of the queue, because it was meant for the screen below."""
         self._keys.appendleft(events.Key(event.key, event.character))
         self._key_queued.set()

@@ -55,7 +55,7 @@ class NewestFrames(App[Result]):
             super()._display(screen, renderable)
             return
         try:
-            self._screen_buffer.take(renderable)
+            self._screen_buffer.apply_update(renderable)
         except (AttributeError, TypeError, ValueError):
             # This version of Textual builds frames differently. Send them unmodified from now on.
             self._screen_buffer, self._is_format_supported = None, False
@@ -80,7 +80,7 @@ class NewestFrames(App[Result]):
             if self._response_timer is None:
                 self._response_timer = self.set_timer(self._frames.patience_s, self._give_up_waiting)
             return
-        text = self._screen_buffer.difference(self._frames.most_bytes)
+        text = self._screen_buffer.difference(self._frames.max_frame_bytes)
         if text:
             super()._display(self.screen, Difference(text, self._finish_frame))
 
@@ -90,15 +90,15 @@ class NewestFrames(App[Result]):
         This is called when Textual actually writes the frame.
         """
         assert self._screen_buffer is not None
-        self._screen_buffer.is_sent()
-        return text + self._frames.question(len(text.encode(errors="replace")))
+        self._screen_buffer.mark_sent()
+        return text + self._frames.register_frame(len(text.encode(errors="replace")))
 
     # Terminal responses
 
     def on_cursor_position(self, event: events.CursorPosition) -> None:
         """Treat a cursor position report as the acknowledgement of a frame, and resume output."""
         # Use the arrival time, because a busy event loop may handle the event late.
-        self._frames.answered(event.x, event.time)
+        self._frames.acknowledge(event.x, event.time)
         self._resume_output()
 
     def _give_up_waiting(self) -> None:
@@ -112,7 +112,7 @@ class NewestFrames(App[Result]):
         if self._response_timer is not None and self._frames.has_room:
             self._response_timer.stop()
             self._response_timer = None
-        if self._deferred_action is not None and not self._frames.is_asking:
+        if self._deferred_action is not None and not self._frames.has_pending:
             callback, self._deferred_action = self._deferred_action, None
             callback()
         self._send_frame()
@@ -124,7 +124,7 @@ class NewestFrames(App[Result]):
     def _redraw_screen(self) -> None:
         """Resend the whole screen after a resize or resume, when the terminal's contents are lost."""
         if self._screen_buffer is not None:
-            self._screen_buffer.forget()
+            self._screen_buffer.invalidate()
             if self._screen_buffer.size == self.size:
                 self._send_frame()
 
@@ -140,7 +140,7 @@ class NewestFrames(App[Result]):
 
     def _run_when_acknowledged(self, callback: Callable[[], None]) -> None:
         """Run a callback once the terminal has acknowledged every frame, or after a timeout."""
-        if not self._frames.is_asking:
+        if not self._frames.has_pending:
             callback()
             return
         self._deferred_action = callback

@@ -11,12 +11,14 @@ from textual._compositor import ChopsUpdate, CompositorUpdate, LayoutUpdate
 from textual.geometry import Size
 from textual.strip import Strip
 
+from ktui.aliases import method_aliases
 from ktui.widgets.output.cell_rows import UNKNOWN, CellRow, difference
 from ktui.widgets.output.looks import PLAIN, look_of
 
 _RESET: Final = "\x1b[m"
 
 
+@method_aliases(forget="invalidate", is_sent="mark_sent", take="apply_update")
 class ScreenCopy:
     """A double buffer of the wanted and the displayed screen contents.
 
@@ -32,12 +34,12 @@ class ScreenCopy:
         self._diffed_rows: list[int] = []
         """The rows included in the last diff."""
 
-    def forget(self) -> None:
+    def invalidate(self) -> None:
         """Treat the terminal's contents as unknown, so that the next diff redraws everything."""
         self._shown = [CellRow(self.size.width, UNKNOWN) for _ in range(self.size.height)]
         self._dirty_rows = set(range(self.size.height))
 
-    def take(self, update: CompositorUpdate) -> None:
+    def apply_update(self, update: CompositorUpdate) -> None:
         """Write a compositor update from Textual into the wanted screen contents."""
         if isinstance(update, LayoutUpdate):
             for y, strips in enumerate(update.strips, update.region.y):
@@ -83,10 +85,10 @@ class ScreenCopy:
             output.append(_RESET)
         return "".join(output)
 
-    def is_sent(self) -> None:
+    def mark_sent(self) -> None:
         """Record that the last diff has been written to the terminal."""
         for y in self._diffed_rows:
-            self._shown[y].become(self._wanted[y])
+            self._shown[y].copy_from(self._wanted[y])
         self._dirty_rows.difference_update(self._diffed_rows)
 
 

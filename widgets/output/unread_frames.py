@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
+from ktui.aliases import method_aliases
+
 ROOM: Final = 1_000
 """The number of unread bytes below which another frame may be sent, so that small changes go out immediately."""
 PATIENCE_S: Final = 2.0
@@ -24,6 +26,9 @@ class _SentFrame(NamedTuple):
     at: float
 
 
+@method_aliases(
+    answered="acknowledge", is_asking="has_pending", most_bytes="max_frame_bytes", question="register_frame"
+)
 class FramesUnderWay:
     """A tracker of the frames that the terminal has not yet acknowledged.
 
@@ -50,17 +55,17 @@ class FramesUnderWay:
         return sum(sent.size for sent in self._sent.values()) < ROOM
 
     @property
-    def is_asking(self) -> bool:
+    def has_pending(self) -> bool:
         """Return whether any frame is still unacknowledged."""
         return bool(self._sent)
 
     @property
-    def most_bytes(self) -> float:
+    def max_frame_bytes(self) -> float:
         """Return the size limit for the next frame, which is infinite unless the link is slow."""
         speed = max(self._speeds)
         return max(ROOM, speed * PART_S) if speed < SLOW_BYTES_PER_S else float("inf")
 
-    def question(self, size: int) -> str:
+    def register_frame(self, size: int) -> str:
         """Record a frame of `size` bytes and return the cursor position query to append to it.
 
         Returns "" for a terminal that never responds.
@@ -72,7 +77,7 @@ class FramesUnderWay:
         self._sent[self._number] = _SentFrame(size, self._clock())
         return f"\x1b[1;{self._number + 1}H\x1b[6n"
 
-    def answered(self, column: int, at: float) -> None:
+    def acknowledge(self, column: int, at: float) -> None:
         """Record that the terminal had read frame number `column`, and all earlier frames, by time `at`."""
         self._sends_queries = self._has_responded = True
         self.patience_s = PATIENCE_S

@@ -115,7 +115,7 @@ class PanelBoard(Widget, can_focus=True):
     def notify_style_update(self) -> None:
         """Discard the cached styles and strips after a style change."""
         super().notify_style_update()
-        self._tones.forget()
+        self._tones.invalidate()
         self._strips = []
         self._panel_cache.clear()
 

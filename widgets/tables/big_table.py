@@ -166,7 +166,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
     @property
     def shown_columns(self) -> tuple[str, ...]:
         """Return the keys of the columns that fit in the current width."""
-        return tuple(placed.spec.key for placed in self._painter.placed(self._content_size.width))
+        return tuple(placed.spec.key for placed in self._painter.column_layout(self._content_size.width))
 
     def set_columns(self, columns: Sequence[ColumnSpec]) -> None:
         """Replace the columns, repainting the table if they changed."""
@@ -317,7 +317,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
     def notify_style_update(self) -> None:
         """Discard the cached styles and lines after a style change."""
         super().notify_style_update()
-        self._tones.forget()
+        self._tones.invalidate()
         self._clear_line_caches()
 
     def render_line(self, y: int) -> Strip:
@@ -367,7 +367,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         index = self.scroll_offset.y + y - HEADER_HEIGHT
         if index >= self._model.count:
             is_empty = not self._model.count and y == EMPTY_TEXT_LINE
-            return _RenderedLine(self._painter.sentence(self._empty_text if is_empty else "", width))
+            return _RenderedLine(self._painter.placeholder(self._empty_text if is_empty else "", width))
         cursor, cached = index == self._index, self._row_cache.get(index)
         if cached and cached.cursor == cursor:
             return cached

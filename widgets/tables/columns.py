@@ -28,7 +28,7 @@ def lay_out(columns: Sequence[ColumnSpec], width: int) -> tuple[Placed, ...]:
     Columns keep their order and are one cell apart.
     """
     visible = _fitting_columns(columns, width)
-    widths = {index: columns[index].least for index in visible}
+    widths = {index: columns[index].narrowest_width for index in visible}
     spare = width - _total_width(widths)
     for index in visible:
         extra = max(0, min(spare, columns[index].width - widths[index]))
@@ -49,7 +49,10 @@ def lay_out(columns: Sequence[ColumnSpec], width: int) -> tuple[Placed, ...]:
 def _fitting_columns(columns: Sequence[ColumnSpec], width: int) -> list[int]:
     """Return the indexes of the columns to show, dropping the highest ranks until the rest fit."""
     visible = list(range(len(columns)))
-    while _total_width({index: columns[index].least + columns[index].leaves for index in visible}) > width:
+    while (
+        _total_width({index: columns[index].narrowest_width + columns[index].leaves for index in visible})
+        > width
+    ):
         least_important = max(visible, key=lambda index: (columns[index].rank, index))
         if columns[least_important].rank == 0:
             break

@@ -5,6 +5,7 @@ from __future__ import annotations
 from rich.style import Style
 from textual.strip import Strip
 
+from ktui.aliases import method_aliases
 from ktui.widgets.tables.columns import GAP, Placed, lay_out
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.tables.table_lines import GUTTER, header_line, row_runs
@@ -13,6 +14,7 @@ from ktui.widgets.text.painting import line_strip, strip_of
 from ktui.widgets.text.tones import ToneStyles
 
 
+@method_aliases(placed="column_layout", sentence="placeholder")
 class TablePainter:
     """A renderer of single table lines. It knows the columns and styles, but not the row model."""
 
@@ -27,7 +29,7 @@ class TablePainter:
         self.columns = columns
         self._width = -1
 
-    def placed(self, width: int) -> tuple[Placed, ...]:
+    def column_layout(self, width: int) -> tuple[Placed, ...]:
         """Return the visible columns and their positions at `width`, cached for the last width."""
         if width != self._width:
             self._width = width
@@ -36,7 +38,7 @@ class TablePainter:
 
     def column_at(self, x: int, width: int) -> str | None:
         """Return the key of the column at cell `x`, or None if there is none."""
-        for placed in self.placed(width):
+        for placed in self.column_layout(width):
             start = placed.start + GUTTER
             if start <= x < start + placed.width + GAP:
                 return placed.spec.key
@@ -44,9 +46,9 @@ class TablePainter:
 
     def header(self, width: int, sort: tuple[str, bool] | None) -> Strip:
         """Render the header line, with an arrow on the sorted column."""
-        return line_strip(line(header_line(self.placed(width), sort)), width, self._styles)
+        return line_strip(line(header_line(self.column_layout(width), sort)), width, self._styles)
 
-    def sentence(self, text: str, width: int) -> Strip:
+    def placeholder(self, text: str, width: int) -> Strip:
         """Render a line of muted text, such as the message for an empty table."""
         return line_strip(line(Run(" " * GUTTER + text, Tone.MUTED)), width, self._styles)
 
@@ -57,5 +59,5 @@ class TablePainter:
             shown = row.tone if tone is Tone.NORMAL else tone
             return self._styles.selected(shown) if cursor else self._styles[shown]
 
-        runs = row_runs(row, self.placed(width), width, is_selected=cursor)
+        runs = row_runs(row, self.column_layout(width), width, is_selected=cursor)
         return strip_of(((run.text, style(run.tone)) for run in runs), width)

@@ -6,6 +6,7 @@ from dataclasses import KW_ONLY
 from enum import StrEnum
 from typing import Final
 
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 SELECTED_MARK: Final = "▌"
@@ -62,6 +63,7 @@ Line = tuple[Run, ...]
 Cell = Run | Line
 
 
+@method_aliases(least="narrowest_width")
 @frozen
 class ColumnSpec:
     """The definition of a table column, with widths in terminal cells.
@@ -85,7 +87,7 @@ class ColumnSpec:
     holds_names: bool = False
 
     @property
-    def least(self) -> int:
+    def narrowest_width(self) -> int:
         """Return the smallest width that the column can shrink to."""
         return min(self.width, self.min_width) if self.min_width else self.width
 

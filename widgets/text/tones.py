@@ -9,6 +9,7 @@ from textual.css.styles import RenderStyles
 from textual.dom import DOMNode
 from textual.widget import Widget
 
+from ktui.aliases import method_aliases
 from ktui.widgets.text.cells import Tone
 
 TONE_CLASS: dict[Tone, str] = {tone: f"tone--{tone.value}" for tone in Tone}
@@ -86,6 +87,7 @@ def badge_css(widget_type: str) -> str:
     )
 
 
+@method_aliases(forget="invalidate")
 class ToneStyles:
     """A cache of a widget's Rich styles by tone, valid until the theme or the widget's style changes.
 
@@ -98,7 +100,7 @@ class ToneStyles:
         self._styles: dict[Tone, Style] = {}
         self._selected_styles: dict[Tone, Style] = {}
 
-    def forget(self) -> None:
+    def invalidate(self) -> None:
         """Clear the cache, and refresh the widget if any style that it used has changed."""
         before, self._styles = self._styles, {}
         self._selected_styles.clear()

@@ -57,7 +57,7 @@ async def alter_quota(
     )
     if not response.entries:
         raise ProtocolError(f"{ApiKey.ALTER_CLIENT_QUOTAS.title}: the response does not include the quota")
-    return ChangeResult.by(response.entries[0])
+    return ChangeResult.from_entry(response.entries[0])
 
 
 async def _exchange(link: Link, api: ApiKey, values: Fields) -> Any:

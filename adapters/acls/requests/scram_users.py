@@ -99,7 +99,7 @@ async def _alter(link: Link, user: str, request: Mapping[str, object]) -> Change
     response = await _exchange(link, ApiKey.ALTER_USER_SCRAM_CREDENTIALS, request)
     for result in response.results:
         if result.user == user:
-            return ChangeResult.by(result)
+            return ChangeResult.from_entry(result)
     raise ProtocolError(f"{ApiKey.ALTER_USER_SCRAM_CREDENTIALS.title}: the response does not include {user}")
 
 

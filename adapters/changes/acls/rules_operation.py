@@ -43,8 +43,8 @@ class RulesOperation(Operation[R]):
     unseen: ClassVar[str]
     """The message for a change that the cluster accepted but that no broker reported in time."""
 
-    def asked(self, values: Values) -> R:
-        return super().asked({"entries": rules_asked(values)})
+    def build_change(self, values: Values) -> R:
+        return super().build_change({"entries": rules_asked(values)})
 
     def check(self, change: R) -> None:
         check_entries(change.entries)
@@ -67,11 +67,11 @@ class RulesOperation(Operation[R]):
         """Send the ACL change to the controller and poll until a broker reports it. Raises RequestError if all
         are refused.
         """
-        context.sent(plan)
+        context.report_sent(plan)
         sending = context.admin.client.on_controller(
             partial(self.send, entries=change.entries), context.timeout_s
         )
-        response, lost = await context.told(sending)
+        response, lost = await context.await_response(sending)
         results = dict(zip(change.entries, response or (), strict=False))
         refused = {entry: result for entry, result in results.items() if isinstance(result, RequestError)}
         accepted = [entry for entry in change.entries if entry not in refused]
@@ -80,7 +80,7 @@ class RulesOperation(Operation[R]):
         count_text = counted(len(change.entries), "ACL")
         return Evidence(
             lost,
-            await context.sees(Proof(True, partial(self._is_applied, context.admin, accepted))),
+            await context.wait_for_proof(Proof(True, partial(self._is_applied, context.admin, accepted))),
             done=f"{self.did.capitalize()} {f'{len(accepted)} of {count_text}' if refused else count_text}.",
             unknown=f"It is unknown whether the ACLs were {self.did}.",
             unseen=self.unseen,

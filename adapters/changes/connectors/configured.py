@@ -13,7 +13,9 @@ async def refuse_invalid(worker: Worker, connector: str, values: Values, undone:
 
     Raises InvalidConfiguration, with `undone` at the start of its message, if any value is invalid.
     """
-    invalid = [setting for setting in await worker.check(connector, values) if setting.complaint is not None]
+    invalid = [
+        setting for setting in await worker.validate(connector, values) if setting.complaint is not None
+    ]
     if invalid:
         raise InvalidConfiguration(undone, invalid)
 

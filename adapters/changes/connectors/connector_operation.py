@@ -31,6 +31,7 @@ from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.connectors.worker import NOT_FOUND, Worker
 from ktui.adapters.typed.fields import AnyField, Field
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 
@@ -47,6 +48,7 @@ CONNECTOR: Final = Field("connector", "Connector", metavar="NAME", is_needed=Tru
 NAME_AGAIN: Final = ("NAME", "Confirm without a prompt by repeating the connector name.")
 
 
+@method_aliases(ending="verify", has_come="is_applied", refuse="check_state")
 class ConnectorOperation(Operation[C]):
     """The base class for operations on one connector.
 
@@ -66,7 +68,7 @@ class ConnectorOperation(Operation[C]):
     def subject(self, change: C) -> Subject:
         return Subject(SubjectKind.CONNECTOR, (change.connector,))
 
-    def words(self, change: C) -> tuple[str, ...]:
+    def command_args(self, change: C) -> tuple[str, ...]:
         is_typed = self.confirmation(change).kind is ConfirmKind.NAME
         confirmed = ("--confirm", change.connector) if is_typed else ()
         return ("connector", self.verb, change.connector, *confirmed, *change.worker.words)
@@ -74,7 +76,7 @@ class ConnectorOperation(Operation[C]):
     async def plan(self, context: PlanContext, change: C) -> Draft:
         await refuse_other_cluster(change.worker, context.identity.cluster_id)
         found = await change.worker.connector(change.connector)
-        self.refuse(found)
+        self.check_state(found)
         method, action = self.request
         return Draft(
             change,
@@ -84,7 +86,7 @@ class ConnectorOperation(Operation[C]):
             facts=(f"{found.kind} {found.name}   {found.state.lower()}, {_task_summary(found)}",),
         )
 
-    def refuse(self, found: Connector) -> None:
+    def check_state(self, found: Connector) -> None:
         """Raise RequestError if the operation does not apply to the connector in its current state."""
 
     def confirmation(self, change: C) -> Confirmation:
@@ -103,16 +105,16 @@ class ConnectorOperation(Operation[C]):
         await refuse_other_cluster(change.worker, (await admin.identity()).cluster_id)
 
     async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
-        return await self.ending(context, change, await self.send(context, plan, change))
+        return await self.verify(context, change, await self.send(context, plan, change))
 
-    async def ending(self, context: ApplyContext, change: C, lost: str | None) -> Evidence:
+    async def verify(self, context: ApplyContext, change: C, lost: str | None) -> Evidence:
         """Wait for the change to take effect and return the evidence.
 
         `lost` is the reason why the request got no response, or None if it got one.
         """
         return Evidence(
             lost,
-            await context.sees(Proof(True, partial(self.has_come, change))),
+            await context.wait_for_proof(Proof(True, partial(self.is_applied, change))),
             done=f"{change.connector} is {self.done}.",
             unknown=f"It is unknown whether {change.connector} was {self.done}.",
             unseen=f"The Connect worker accepted the request, but {change.connector} is not {self.done} yet.",
@@ -120,9 +122,11 @@ class ConnectorOperation(Operation[C]):
 
     async def send(self, context: ApplyContext, plan: Plan, change: C) -> str | None:
         """Send the request to the worker. Return the reason if the response was lost, or None."""
-        context.sent(plan)
+        context.report_sent(plan)
         method, action = self.request
-        _, lost = await context.told(change.worker.send(method, change.connector, action, self.body(change)))
+        _, lost = await context.await_response(
+            change.worker.send(method, change.connector, action, self.body(change))
+        )
         return lost
 
     def body(self, change: C) -> Secret | None:
@@ -130,7 +134,7 @@ class ConnectorOperation(Operation[C]):
         del change
         return None
 
-    async def has_come(self, change: C) -> bool:
+    async def is_applied(self, change: C) -> bool:
         """Query the worker and return whether the change has taken effect."""
         try:
             return self.has_taken_effect(await change.worker.connector(change.connector))

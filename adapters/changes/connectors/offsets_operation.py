@@ -19,6 +19,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NothingToDo, RequestError
 from ktui.adapters.connectors.model import STOPPED, Connector
 from ktui.adapters.connectors.offsets import SourceOffset
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _EXTERNAL_OFFSETS_NOTE: Final = (
@@ -40,12 +41,13 @@ class ConnectorOffsetsChange(ConnectorChange):
 C = TypeVar("C", bound=ConnectorOffsetsChange)
 
 
+@method_aliases(are_so="offsets_match", steps="diff_lines")
 class ConnectorOffsetsOperation(ConnectorOperation[C]):
     """The base class for operations that change the offsets of a stopped connector."""
 
     typed_again = NAME_AGAIN
 
-    def refuse(self, found: Connector) -> None:
+    def check_state(self, found: Connector) -> None:
         """Raise RequestError unless the connector is stopped."""
         if found.state != STOPPED:
             reason = f"the connector is {found.state.lower()}. Stop it first"
@@ -54,7 +56,7 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
     async def plan(self, context: PlanContext, change: C) -> Draft:
         draft = await super().plan(context, change)
         change = replace(change, before=await change.worker.offsets(change.connector))
-        steps = tuple(self.steps(change))
+        steps = tuple(self.diff_lines(change))
         if not steps:
             raise NothingToDo(f"{change.connector} already has these offsets.")
         return replace(
@@ -66,28 +68,28 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
         del target
         if not change.before:
             return "run `ktui connector reset-offsets` (the connector currently has no offsets)."
-        return f"restore the previous offsets: {', '.join(f'{entry.where}={entry.told}' for entry in change.before)}."
+        return f"restore the previous offsets: {', '.join(f'{entry.partition_text}={entry.offset_text}' for entry in change.before)}."
 
     @abstractmethod
-    def steps(self, change: C) -> Iterator[str]:
+    def diff_lines(self, change: C) -> Iterator[str]:
         """Yield an "old → new" plan line for each offset that changes."""
 
     async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
-        context.sent(plan)
+        context.report_sent(plan)
         method, action = self.request
-        response, lost = await context.told(
+        response, lost = await context.await_response(
             change.worker.send(method, change.connector, action, self.body(change))
         )
-        outcome = await self.ending(context, change, lost)
+        outcome = await self.verify(context, change, lost)
         notes = (_EXTERNAL_OFFSETS_NOTE,) if "externally" in str(response) else ()
         return replace(outcome, notes=(*outcome.notes, *notes))
 
-    async def has_come(self, change: C) -> bool:
+    async def is_applied(self, change: C) -> bool:
         """Read the connector's offsets and return whether they reflect the change."""
-        return self.are_so(change, await change.worker.offsets(change.connector))
+        return self.offsets_match(change, await change.worker.offsets(change.connector))
 
     @abstractmethod
-    def are_so(self, change: C, offsets: Offsets) -> bool:
+    def offsets_match(self, change: C, offsets: Offsets) -> bool:
         """Return whether the connector's current offsets reflect the change."""
 
     def has_taken_effect(self, found: Connector | None) -> bool:

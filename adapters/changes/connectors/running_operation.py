@@ -38,7 +38,7 @@ class RunningOperation(ConnectorOperation[C]):
 
     async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
         lost = await self.send(context, plan, change)
-        if lost is not None and not await context.sees(self.proof(change)):
+        if lost is not None and not await context.wait_for_proof(self.proof(change)):
             return Evidence(lost, False, unknown=f"It is unknown whether {change.connector} was {self.done}.")
         found = await settled(context, change)
         if found is not None and self.has_taken_effect(found):
@@ -94,7 +94,7 @@ async def settled(
             return False
         return is_sure(found) or time.monotonic() - since >= _STABLE_FRACTION * context.patience.wait_s
 
-    return await context.patience.until(poll, is_settled)
+    return await context.patience.poll_until(poll, is_settled)
 
 
 def _states(found: Connector) -> tuple[str, ...]:

@@ -260,7 +260,7 @@ def _count_partition_changes(choice: Choice, prepared: Outgoing) -> None:
     if came_from is not None and not target.has_partition(came_from):
         choice.moved[prepared.topic] += 1
     elif came_from is not None and key and growth is not None:
-        choice.misplaced[prepared.topic] += growth.hear(came_from, key)
+        choice.misplaced[prepared.topic] += growth.observe(came_from, key)
 
 
 def _detect_added_partitions(choice: Choice) -> None:
@@ -367,15 +367,15 @@ async def _find_lost_mask(
     # The dead-letter topic's own masks do not matter for a record that returns to where it already was.
     returns = target == letter.cause.topic
     if returns and letter.may_inherit_origin:
-        original = await originals.of(letter)
+        original = await originals.fetch(letter)
         returns = isinstance(original, Record) and _is_original(letter, original)
     if not returns:
         topics.append(letter.record.topic)
     for part in RecordPart:
-        masked_fields = {rule.field for rule in masks.rules_of(target, part)}
+        masked_fields = {rule.field for rule in masks.rules_for(target, part)}
         for topic in topics:
             if None not in masked_fields and any(
-                rule.field not in masked_fields for rule in masks.rules_of(topic, part)
+                rule.field not in masked_fields for rule in masks.rules_for(topic, part)
             ):
                 return topic
     return None
@@ -394,7 +394,7 @@ async def _source_record(change: SendBack, letter: Letter, originals: Originals)
     needs_timestamp = change.keeps_timestamp and timestamp is None
     if letter.keeps_headers and not (letter.is_partial or needs_proof or needs_timestamp):
         return record
-    original = await originals.of(letter)
+    original = await originals.fetch(letter)
     is_same = isinstance(original, Record) and _is_original(letter, original)
     if needs_proof and not is_same:
         return _unverified_origin_reason(letter)

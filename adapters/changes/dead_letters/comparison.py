@@ -43,7 +43,7 @@ class Comparison:
             self.skipped += 1
             return
         started = time.monotonic()
-        original = await best_effort(originals.of(letter))
+        original = await best_effort(originals.fetch(letter))
         self.spent_s += time.monotonic() - started
         if not isinstance(original, Record):
             self.unavailable += 1

@@ -83,7 +83,7 @@ class Sending:
         failures.
         """
         admin = self._context.admin
-        await self._write_journal(partial(self._journal.renew, self._choice.firsts))
+        await self._write_journal(partial(self._journal.compact, self._choice.firsts))
         await self._start_producer()
         await self._resolve_interrupted_batch()
         letters = self._choice.unsent(self._journal.sent)
@@ -102,7 +102,7 @@ class Sending:
                     await self._enqueue(prepared)
         await self._flush()
         self._report_unsent()
-        if self._tally.sent < self.due and (faults := log.fault_sentences()):
+        if self._tally.sent < self.due and (faults := log.error_messages()):
             raise NoResponseError(" ".join(faults))
 
     async def _start_producer(self) -> None:
@@ -148,7 +148,7 @@ class Sending:
     async def _wait_for_transaction_end(self, batch: Batch) -> Ending:
         """Poll until a batch's transaction is no longer open or the wait times out, and return its state."""
         poll = partial(ending_of, self._context.admin, batch)
-        return await self._context.patience.until(poll, lambda ending: ending is not Ending.OPEN)
+        return await self._context.patience.poll_until(poll, lambda ending: ending is not Ending.OPEN)
 
     async def _enqueue(self, prepared: Outgoing) -> None:
         """Add a record to the batch and flush when it is full, or send the record alone as its cause's trial."""
@@ -177,10 +177,10 @@ class Sending:
             )  # If it was rejected, the next record is the trial.
             return
         wait_s = self._change.wait_s
-        self._context.waiting(
+        self._context.report_waiting(
             f"Sent the first record for cause {prepared.letter.cause.id}. Waiting {wait_s}s to see if it fails again."
         )
-        if await watch.sees(
+        if await watch.wait_for_return(
             lambda letter: _is_trial_record(letter, prepared, written), wait_s, self._tally.stop
         ):
             self._tally.came_back.append(prepared.letter.cause)
@@ -204,7 +204,7 @@ class Sending:
             # An open transaction would block the target's consumers.
             await best_effort(storing, within_s=WITHIN_S)
             raise
-        self._context.waiting(f"Sent back {self._tally.sent:,} of {self.due:,}.")
+        self._context.report_waiting(f"Sent back {self._tally.sent:,} of {self.due:,}.")
         return written
 
     async def _write_batch(self, batch: Sequence[Outgoing]) -> Written | None:

@@ -73,7 +73,7 @@ class TargetTopic:
             return None
         growth = EarlierCount(name, len(self.topic.partitions))
         for key, partition in self.samples.items():
-            growth.hear(partition, key)
+            growth.observe(partition, key)
         return growth
 
     def has_partition(self, partition: int | None) -> bool:
@@ -112,7 +112,7 @@ async def target_of(admin: AdminClient, topic: TopicDescription) -> TargetTopic:
     settings, newest, permissions = await asyncio.gather(
         best_effort(admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, describe_configs)),
         best_effort(_sample_newest_records(admin, topic)),
-        best_effort(admin.rights(SubjectKind.TOPIC, topic.name)),
+        best_effort(admin.authorized_operations(SubjectKind.TOPIC, topic.name)),
     )
     values = {} if settings is UNKNOWN else {name: config.value or "" for name, config in settings.items()}
     largest, policy = values.get("max.message.bytes", ""), values.get("cleanup.policy")
@@ -128,7 +128,7 @@ async def target_of(admin: AdminClient, topic: TopicDescription) -> TargetTopic:
         is_sampled=newest is not UNKNOWN,
         is_unreadable=AclOperation.READ in denied,
         is_unwritable=AclOperation.WRITE in denied,
-        timestamp_limits=TimestampLimits.of(values),
+        timestamp_limits=TimestampLimits.from_configs(values),
     )
     return target if newest is UNKNOWN else target.with_samples(newest)
 
@@ -156,5 +156,5 @@ def best_fit(samples: Mapping[bytes, int], count: int) -> Fit | None:
     """Return the partitioner that best explains these keys and their partitions, or None if none does."""
     learner = Learner(count)
     for key, partition in samples.items():
-        learner.hear(partition, key)
+        learner.observe(partition, key)
     return learner.best_fit()

@@ -41,7 +41,7 @@ class TrialWatch:
         log = TopicLog(context.admin, await topic_there(context.admin, topic, topic_id))
         return cls(context, log, {partition: span.stop for partition, span in (await log.spans()).items()})
 
-    async def sees(self, is_return: Callable[[Letter], bool], wait_s: float, stop: Event) -> bool:
+    async def wait_for_return(self, is_return: Callable[[Letter], bool], wait_s: float, stop: Event) -> bool:
         """Return whether the trial record reappears within `wait_s`. Raises NoResponseError if that is unknown."""
         deadline = time.monotonic() + wait_s
         due: dict[int, int] | None = (
@@ -80,7 +80,7 @@ class TrialWatch:
                 f"{self._unwatched[partitions[0]]}"
             )
         if self._log.damage:
-            raise _inconclusive_trial_error(" ".join(self._log.fault_sentences()))
+            raise _inconclusive_trial_error(" ".join(self._log.error_messages()))
 
     async def _poll(self, is_return: Callable[[Letter], bool]) -> bool:
         """Read the new records, and return whether the trial record is among them."""
@@ -95,7 +95,7 @@ class TrialWatch:
             if is_return(letter_of(record)):
                 return True
         if log.faults.keys() & positions.keys():
-            raise NoResponseError(" ".join(log.fault_sentences()))
+            raise NoResponseError(" ".join(log.error_messages()))
         positions.update({partition: span.stop for partition, span in spans.items()})
         return False
 

@@ -20,6 +20,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import RequestError
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 
@@ -33,6 +34,7 @@ class OffsetsChange(Change):
 O = TypeVar("O", bound=OffsetsChange)  # noqa: E741
 
 
+@method_aliases(sentence="success_message", why="refusal_reason")
 class OffsetsOperation(Operation[O]):
     """The base class of the operations that reset or delete a group's committed offsets."""
 
@@ -65,11 +67,11 @@ class OffsetsOperation(Operation[O]):
         """Return whether the offsets that the coordinator reports reflect the change."""
 
     @abstractmethod
-    def sentence(self, change: O) -> str:
+    def success_message(self, change: O) -> str:
         """Return the message for a change that succeeded."""
 
     @abstractmethod
-    def why(self, key: TopicPartition, told: ChangeResult) -> str | None:
+    def refusal_reason(self, key: TopicPartition, told: ChangeResult) -> str | None:
         """Return the operation's own explanation of a partition's error, or None to use the broker's."""
 
     async def apply(self, context: ApplyContext, plan: Plan, change: O) -> Evidence:
@@ -80,20 +82,22 @@ class OffsetsOperation(Operation[O]):
         keys = self.keys(change)
         if not keys:
             return acknowledged(f"{change.group} is already at these offsets. Nothing was sent.")
-        context.sent(plan)
+        context.report_sent(plan)
         send = partial(self.send, change=change)
         sending = change_group(context.admin, self.api, change.group, send, context.timeout_s)
-        results, lost = await context.told(sending)
+        results, lost = await context.await_response(sending)
         if results is None:
             return Evidence(
                 lost,
-                await context.sees(Proof(True, partial(self.has_taken_effect, context.admin, change))),
-                done=self.sentence(change),
+                await context.wait_for_proof(
+                    Proof(True, partial(self.has_taken_effect, context.admin, change))
+                ),
+                done=self.success_message(change),
                 unknown=f"It is unknown whether the offsets of {change.group} were {self.did}.",
             )
         refused = {key: result for key, result in results.items() if result.code}
         if not refused:
-            return acknowledged(self.sentence(change))
+            return acknowledged(self.success_message(change))
         key, first = next(iter(refused.items()))
         error = self._partition_error(change, key, first)
         if len(refused) == len(keys):
@@ -104,7 +108,7 @@ class OffsetsOperation(Operation[O]):
     def _partition_error(self, change: O, key: TopicPartition, result: ChangeResult) -> RequestError:
         """Return the exception for a partition whose offset change was refused."""
         undone = f"{change.group} was not changed"
-        reason = self.why(key, result)
+        reason = self.refusal_reason(key, result)
         on_group, on_topic = self.uses[0].rights
         needs = f"{on_group.operation} on group {change.group} and {on_topic.operation} on topic {key[0]}"
         return refusal_error(result, undone, None if reason is None else f"{undone}: {reason}.", needs=needs)

@@ -75,7 +75,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         topic = snapshot.topics.get(here["topic"])
         return {} if topic is None else {"count": f"new total; currently {topic.partition_count}"}
 
-    def faults(self, snapshot: ClusterSnapshot, change: AddPartitions) -> Mapping[str, str]:
+    def field_errors(self, snapshot: ClusterSnapshot, change: AddPartitions) -> Mapping[str, str]:
         """Return a form error if the requested count would not add any partitions."""
         topic = snapshot.topics.get(change.topic)
         if topic is None or change.count > topic.partition_count:
@@ -95,10 +95,10 @@ class AddPartitionsOperation(Operation[AddPartitions]):
     def confirmation(self, change: AddPartitions) -> Confirmation:
         return YES
 
-    def words(self, change: AddPartitions) -> tuple[str, ...]:
+    def command_args(self, change: AddPartitions) -> tuple[str, ...]:
         return ("topic", "alter", change.topic, *_partition_args(change))
 
-    def kafka_words(self, change: AddPartitions) -> tuple[str, ...]:
+    def kafka_command_args(self, change: AddPartitions) -> tuple[str, ...]:
         return ("kafka-topics.sh", "--alter", "--topic", change.topic, *_partition_args(change))
 
     async def plan(self, context: PlanContext, change: AddPartitions) -> Draft:
@@ -149,14 +149,14 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         return result
 
     async def apply(self, context: ApplyContext, plan: Plan, change: AddPartitions) -> Evidence:
-        context.sent(plan)
-        result, lost = await context.answer(
+        context.report_sent(plan)
+        result, lost = await context.await_result(
             _send_request(context.admin, change, context.timeout_s, validate_only=False)
         )
         if result is not None and result.code:
             raise _request_error(change, result)
         if lost is None:
-            context.waiting("Partitions added. Waiting for every partition to have a leader.")
+            context.report_waiting("Partitions added. Waiting for every partition to have a leader.")
         observed = await watch_created(
             context.admin, change.topic, change.topic_id, change.count, context.patience
         )

@@ -118,20 +118,20 @@ class AlterConfigOperation(Operation[AlterConfig]):
     def subject(self, change: AlterConfig) -> Subject:
         return change.owner.subject
 
-    def needs(self, change: AlterConfig) -> tuple[Need, ...]:
+    def required_permissions(self, change: AlterConfig) -> tuple[Need, ...]:
         """Return the AlterConfigs permission required on the topic, or on the cluster for broker configs."""
         topic_use, broker_use = self.uses
         use = topic_use if change.owner.kind is ResourceType.TOPIC else broker_use
-        return use.rights[0].on((change.owner.name,))
+        return use.rights[0].requirements_for((change.owner.name,))
 
     def confirmation(self, change: AlterConfig) -> Confirmation:
         return YES
 
-    def words(self, change: AlterConfig) -> tuple[str, ...]:
-        return config_words(change.owner.words, change)
+    def command_args(self, change: AlterConfig) -> tuple[str, ...]:
+        return config_words(change.owner.option_args, change)
 
-    def kafka_words(self, change: AlterConfig) -> tuple[str, ...]:
-        args = ["kafka-configs.sh", "--alter", *change.owner.words]
+    def kafka_command_args(self, change: AlterConfig) -> tuple[str, ...]:
+        args = ["kafka-configs.sh", "--alter", *change.owner.option_args]
         if change.sets:
             pairs = (f"{k}=[{v}]" if "," in v else f"{k}={v}" for k, v in _redacted_values(change).items())
             args += ["--add-config", ",".join(pairs)]
@@ -159,18 +159,18 @@ class AlterConfigOperation(Operation[AlterConfig]):
         return result
 
     async def apply(self, context: ApplyContext, plan: Plan, change: AlterConfig) -> Evidence:
-        context.sent(plan)
-        result, lost = await context.answer(
+        context.report_sent(plan)
+        result, lost = await context.await_result(
             _send_request(context.admin, change, context.timeout_s, validate_only=False)
         )
         if result is not None and result.code:
             raise refusal_of(change, result)
         if lost is None:
-            context.waiting("Change accepted. Waiting for the brokers to report it.")
+            context.report_waiting("Change accepted. Waiting for the brokers to report it.")
         owner = change.owner.text
         return Evidence(
             lost,
-            await context.sees(proof_of(context.admin, change, is_taken=lost is None)),
+            await context.wait_for_proof(proof_of(context.admin, change, is_taken=lost is None)),
             done=f"Changed {owner}: {done_text(change)}.",
             unknown=f"It is unknown whether {change.owner.subject_text} changed: the new values could not be read "
             "back.",

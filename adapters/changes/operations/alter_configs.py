@@ -81,7 +81,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
     fields = SETTING_FIELDS
     can_be_tried = True
 
-    def asked(self, values: Values) -> AlterConfig | AlterConfigs:  # type: ignore[override]
+    def build_change(self, values: Values) -> AlterConfig | AlterConfigs:  # type: ignore[override]
         """Build the change from field values. A single topic or broker gives an `AlterConfig`."""
         return alter_configs_of(owners_of(*values["whose"]), parse_configs(values["sets"]), values["deletes"])
 
@@ -101,7 +101,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
     def confirmation(self, change: AlterConfigs) -> Confirmation:
         return YES
 
-    def words(self, change: AlterConfigs) -> tuple[str, ...]:
+    def command_args(self, change: AlterConfigs) -> tuple[str, ...]:
         return _command_args(change.topics, change.topics[0])
 
     async def plan(self, context: PlanContext, change: AlterConfigs) -> Draft:
@@ -141,8 +141,8 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         return results[0]
 
     async def apply(self, context: ApplyContext, plan: Plan, change: AlterConfigs) -> Evidence:
-        context.sent(plan)
-        results, lost = await context.told(
+        context.report_sent(plan)
+        results, lost = await context.await_response(
             _send_request(context.admin, change, context.timeout_s, validate_only=False)
         )
         errors = _errors_by_topic(change, results or ())
@@ -151,9 +151,9 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
             first = next(iter(errors.values()))
             raise with_sentence(first, f"{first} The other topics were not changed either.")
         if lost is None:
-            context.waiting("Change accepted. Waiting for the brokers to report it.")
+            context.report_waiting("Change accepted. Waiting for the brokers to report it.")
         proofs = (proof_of(context.admin, topic, is_taken=lost is None) for topic in accepted)
-        verified = await asyncio.gather(*map(context.sees, proofs))
+        verified = await asyncio.gather(*map(context.wait_for_proof, proofs))
         unverified = ", ".join(
             topic.owner.name for topic, is_verified in zip(accepted, verified, strict=True) if not is_verified
         )
@@ -211,7 +211,7 @@ def _undo_commands(
 
 def _command_args(topics: Sequence[AlterConfig], change: AlterConfig) -> tuple[str, ...]:
     """Return the `config set` or `config delete` command line that applies `change` to all the topics."""
-    return config_words([word for topic in topics for word in topic.owner.words], change)
+    return config_words([word for topic in topics for word in topic.owner.option_args], change)
 
 
 def _topic_names(topics: Sequence[AlterConfig]) -> tuple[str, ...]:

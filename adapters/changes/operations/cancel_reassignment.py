@@ -83,7 +83,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
         ),
     )
 
-    def asked(self, values: Values) -> CancelReassignment:
+    def build_change(self, values: Values) -> CancelReassignment:
         return CancelReassignment(dict(values["partitions"]))
 
     def check(self, change: CancelReassignment) -> None:
@@ -97,10 +97,10 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
     def confirmation(self, change: CancelReassignment) -> Confirmation:
         return YES
 
-    def words(self, change: CancelReassignment) -> tuple[str, ...]:
+    def command_args(self, change: CancelReassignment) -> tuple[str, ...]:
         return ("partition", "cancel", *partition_words(change.partitions))
 
-    def kafka_words(self, change: CancelReassignment) -> tuple[str, ...]:
+    def kafka_command_args(self, change: CancelReassignment) -> tuple[str, ...]:
         return ("kafka-reassign-partitions.sh", "--cancel", "--reassignment-json-file", "FILE")
 
     async def plan(self, context: PlanContext, change: CancelReassignment) -> Draft:
@@ -134,7 +134,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
         return {"partitions": {topic: list(indexes) for topic, indexes in change.partitions.items()}}
 
     async def apply(self, context: ApplyContext, plan: Plan, change: CancelReassignment) -> Evidence:
-        context.sent(plan)
+        context.report_sent(plan)
         results, lost = await _send_request(context, change)
         results = {} if results is None else results
         requested = {(topic, index) for topic, indexes in change.partitions.items() for index in indexes}
@@ -145,7 +145,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
         if len(rejected) == len(requested):
             key, result = next(iter(rejected.items()))
             raise RequestError(result.code, result.code_name, _failure_message(key, result))
-        remaining = await context.patience.until(
+        remaining = await context.patience.poll_until(
             lambda: _still_reassigning(context, requested - rejected.keys()),
             lambda moving: moving is not UNKNOWN and not moving,
         )
@@ -190,7 +190,7 @@ async def _send_request(
         topic: dict.fromkeys(indexes) for topic, indexes in change.partitions.items()
     }
     timeout_s = context.timeout_s * SERVER_SHARE
-    return await context.told(
+    return await context.await_response(
         context.admin.client.on_controller(
             lambda link: alter_reassignments(link, moves, timeout_s=timeout_s), context.timeout_s
         )
@@ -199,7 +199,7 @@ async def _send_request(
 
 def _failure_message(key: TopicPartition, result: ChangeResult) -> str:
     """Return a sentence that says why a partition's reassignment was not cancelled."""
-    return f"The reassignment of {key[0]}-{key[1]} was not cancelled: {result.sentence}."
+    return f"The reassignment of {key[0]}-{key[1]} was not cancelled: {result.reason}."
 
 
 async def _wait_for_completed_partitions(
@@ -213,7 +213,7 @@ async def _wait_for_completed_partitions(
     async def poll() -> set[TopicPartition] | None:
         return or_none(await best_effort(_completed_partitions(context.admin, change)))
 
-    return await context.patience.until(poll, lambda found: found is not None)
+    return await context.patience.poll_until(poll, lambda found: found is not None)
 
 
 async def _completed_partitions(admin: AdminClient, change: CancelReassignment) -> set[TopicPartition] | None:
@@ -221,7 +221,7 @@ async def _completed_partitions(admin: AdminClient, change: CancelReassignment) 
 
     Returns None if any partition is on neither its target brokers nor its original ones.
     """
-    topics = await admin.topics_named(list(change.partitions))
+    topics = await admin.describe_topics(list(change.partitions))
     replicas = {(name, p.index): set(p.replicas) for name, topic in topics.items() for p in topic.partitions}
     completed: set[TopicPartition] = set()
     for key, move in change.moves.items():

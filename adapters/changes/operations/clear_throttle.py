@@ -70,7 +70,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
     def confirmation(self, change: ClearThrottle) -> Confirmation:
         return YES
 
-    def words(self, change: ClearThrottle) -> tuple[str, ...]:
+    def command_args(self, change: ClearThrottle) -> tuple[str, ...]:
         return ("partition", "reassignments", "--clear-throttle")
 
     async def plan(self, context: PlanContext, change: ClearThrottle) -> Draft:
@@ -108,12 +108,12 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
         return {"brokers": list(change.brokers), "topics": list(change.topics)}
 
     async def apply(self, context: ApplyContext, plan: Plan, change: ClearThrottle) -> Evidence:
-        context.sent(plan)
+        context.report_sent(plan)
         failed = await take_off(context.admin, change.brokers, change.topics, context.timeout_s)
         lost = None
         if any(isinstance(error, (ConnectionBroke, ProtocolError)) for error in failed.values()):
             lost = "A response was lost."
-            if not await context.sees(
+            if not await context.wait_for_proof(
                 Proof(True, partial(_is_throttle_removed, context.admin, change, set(failed)))
             ):
                 names = ", ".join(owner.text for owner in failed)

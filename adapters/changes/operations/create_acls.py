@@ -52,10 +52,10 @@ class CreateAclsOperation(RulesOperation[CreateAcls]):
     def confirmation(self, change: CreateAcls) -> Confirmation:
         return YES
 
-    def words(self, change: CreateAcls) -> tuple[str, ...]:
+    def command_args(self, change: CreateAcls) -> tuple[str, ...]:
         return ("acl", "create", *rule_words(change.asked or change.entries)[0])
 
-    def kafka_words(self, change: CreateAcls) -> tuple[str, ...]:
+    def kafka_command_args(self, change: CreateAcls) -> tuple[str, ...]:
         args = kafka_rule_words(change.asked or change.entries)
         return ("kafka-acls.sh", "--add", *args) if args else ()
 

@@ -48,7 +48,7 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
     undone_by = "delete"
     fields = (CONNECTOR, Field("file", "File", metavar="FILE", is_needed=True, is_for_shell=True))
 
-    def asked(self, values: Mapping[str, Any]) -> CreateConnector:
+    def build_change(self, values: Mapping[str, Any]) -> CreateConnector:
         file = values["file"]
         config, state = read_config(file), read_initial_state(file)
         return CreateConnector(values["worker"], values["connector"], config, file, state)
@@ -56,15 +56,15 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
     def confirmation(self, change: CreateConnector) -> Confirmation:
         return YES
 
-    def words(self, change: CreateConnector) -> tuple[str, ...]:
+    def command_args(self, change: CreateConnector) -> tuple[str, ...]:
         return ("connector", self.verb, change.connector, change.file, *change.worker.words)
 
     async def plan(self, context: PlanContext, change: CreateConnector) -> Draft:
         worker, prefix = change.worker, f"{change.connector} was not created"
         await refuse_other_cluster(worker, context.identity.cluster_id)
         await _check_name_is_free(change)
-        configuration = await worker.declared(change.values)
-        values = configuration.meant(change.values)
+        configuration = await worker.declared_passwords(change.values)
+        values = configuration.resolve_masked(change.values)
         await refuse_invalid(worker, change.connector, values, prefix)
         initial_state = (
             () if change.initial_state is None else (f"initial state: {change.initial_state.lower()}",)
@@ -76,14 +76,14 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
             undo=self.undo(change, context.target),
             facts=(
                 *initial_state,
-                *(f"{name}   {value}" for name, value in sorted(configuration.shown(values).items())),
+                *(f"{name}   {value}" for name, value in sorted(configuration.masked(values).items())),
             ),
         )
 
     async def send(self, context: ApplyContext, plan: Plan, change: CreateConnector) -> str | None:
         """Ask the worker to create the connector. Return the reason if the response was lost, or None."""
-        context.sent(plan)
-        _, lost = await context.told(
+        context.report_sent(plan)
+        _, lost = await context.await_response(
             change.worker.create(change.connector, change.values, change.initial_state)
         )
         return lost

@@ -56,10 +56,10 @@ class CreateTopicOperation(Operation[CreateTopic]):
     fields = CREATE_FIELDS
     can_be_tried = True
 
-    def asked(self, values: Values) -> CreateTopic:
+    def build_change(self, values: Values) -> CreateTopic:
         return topic_asked(values)
 
-    def faults(self, snapshot: ClusterSnapshot, change: CreateTopic) -> Mapping[str, str]:
+    def field_errors(self, snapshot: ClusterSnapshot, change: CreateTopic) -> Mapping[str, str]:
         """Return the form's error messages by field, using what is already known about the cluster."""
         return {**dict(cluster_faults(snapshot, change)), **create_faults(change)}
 
@@ -70,10 +70,10 @@ class CreateTopicOperation(Operation[CreateTopic]):
     def subject(self, change: CreateTopic) -> Subject:
         return Subject.topics(change.name)
 
-    def words(self, change: CreateTopic) -> tuple[str, ...]:
+    def command_args(self, change: CreateTopic) -> tuple[str, ...]:
         return create_words(change)
 
-    def kafka_words(self, change: CreateTopic) -> tuple[str, ...]:
+    def kafka_command_args(self, change: CreateTopic) -> tuple[str, ...]:
         return ("kafka-topics.sh", "--create", "--topic", change.name, *shape_words(change))
 
     async def plan(self, context: PlanContext, change: CreateTopic) -> Draft:
@@ -127,7 +127,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
             raise _request_error(change, result)
         return result
 
-    def tried(self, change: CreateTopic, answer: ChangeResult) -> str:
+    def dry_run_message(self, change: CreateTopic, answer: ChangeResult) -> str:
         """Return the message for a successful dry run, with the partition count and replication factor if known."""
         count, factor = answer.partitions, answer.replication_factor
         shape = (
@@ -136,8 +136,8 @@ class CreateTopicOperation(Operation[CreateTopic]):
         return f"{change.name} can be created{shape}. Nothing was created."
 
     async def apply(self, context: ApplyContext, plan: Plan, change: CreateTopic) -> Evidence:
-        context.sent(plan)
-        result, lost = await context.answer(
+        context.report_sent(plan)
+        result, lost = await context.await_result(
             context.admin.create(change, validate_only=False, timeout_s=context.timeout_s)
         )
         if result is not None and result.code:
@@ -146,7 +146,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
         partitions = result.partitions if result is not None else None
         expected = partitions or (len(change.assignment) if change.assignment else change.partitions)
         if lost is None:
-            context.waiting("Topic created. Waiting for every partition to have a leader.")
+            context.report_waiting("Topic created. Waiting for every partition to have a leader.")
         observed = await watch_created(context.admin, change.name, topic_id, expected, context.patience)
         return _build_evidence(change, observed, lost, context.patience.wait_s)
 

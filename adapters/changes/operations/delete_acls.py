@@ -49,11 +49,11 @@ class DeleteAclsOperation(RulesOperation[DeleteAcls]):
             return Confirmation.name(names[0])
         return Confirmation.phrase(f"delete {counted(len(change.entries), 'rule')}")
 
-    def words(self, change: DeleteAcls) -> tuple[str, ...]:
+    def command_args(self, change: DeleteAcls) -> tuple[str, ...]:
         confirmed = ("--confirm", self.confirmation(change).expected)
         return ("acl", "delete", *rule_words(change.asked or change.entries)[0], *confirmed)
 
-    def kafka_words(self, change: DeleteAcls) -> tuple[str, ...]:
+    def kafka_command_args(self, change: DeleteAcls) -> tuple[str, ...]:
         args = kafka_rule_words(change.asked or change.entries)
         return ("kafka-acls.sh", "--remove", *args) if args else ()
 

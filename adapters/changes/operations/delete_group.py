@@ -66,10 +66,10 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
     def confirmation(self, change: DeleteGroup) -> Confirmation:
         return Confirmation.name(change.group)
 
-    def words(self, change: DeleteGroup) -> tuple[str, ...]:
+    def command_args(self, change: DeleteGroup) -> tuple[str, ...]:
         return ("group", "delete", change.group, "--confirm", change.group)
 
-    def kafka_words(self, change: DeleteGroup) -> tuple[str, ...]:
+    def kafka_command_args(self, change: DeleteGroup) -> tuple[str, ...]:
         return ("kafka-consumer-groups.sh", "--delete", "--group", change.group)
 
     async def plan(self, context: PlanContext, change: DeleteGroup) -> Draft:
@@ -110,15 +110,15 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
             raise RequestError(0, "CHANGED_MEANWHILE", text)
 
     async def apply(self, context: ApplyContext, plan: Plan, change: DeleteGroup) -> Evidence:
-        context.sent(plan)
+        context.report_sent(plan)
         send = partial(delete_group, group=change.group)
         sending = change_group(context.admin, ApiKey.DELETE_GROUPS, change.group, send, context.timeout_s)
-        result, lost = await context.told(sending)
+        result, lost = await context.await_response(sending)
         if result is not None and result.code and result.code != ErrorCode.GROUP_ID_NOT_FOUND:
             raise _request_error(change, result)
         return Evidence(
             lost,
-            await context.sees(Proof(True, partial(_is_deleted, context.admin, change.group))),
+            await context.wait_for_proof(Proof(True, partial(_is_deleted, context.admin, change.group))),
             done=f"Deleted group {change.group}.",
             unknown=f"It is unknown whether {change.group} was deleted.",
             unseen=f"The coordinator accepted the deletion of {change.group}, but the group is still listed.",

@@ -67,11 +67,11 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
     def confirmation(self, change: DeleteGroupOffsets) -> Confirmation:
         return Confirmation.name(change.group)
 
-    def words(self, change: DeleteGroupOffsets) -> tuple[str, ...]:
+    def command_args(self, change: DeleteGroupOffsets) -> tuple[str, ...]:
         topics = (word for topic in change.topics for word in ("--topic", topic))
         return ("group", "delete-offsets", change.group, *topics, "--confirm", change.group)
 
-    def kafka_words(self, change: DeleteGroupOffsets) -> tuple[str, ...]:
+    def kafka_command_args(self, change: DeleteGroupOffsets) -> tuple[str, ...]:
         topics = (word for topic in change.topics for word in ("--topic", topic))
         return ("kafka-consumer-groups.sh", "--delete-offsets", "--group", change.group, *topics)
 
@@ -121,11 +121,11 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         state = await group_there(admin, change.group)
         return state.offsets.keys().isdisjoint(self.keys(change))
 
-    def sentence(self, change: DeleteGroupOffsets) -> str:
+    def success_message(self, change: DeleteGroupOffsets) -> str:
         """Return the success message."""
         return f"Deleted {counted(len(change.offsets), 'offset')} from group {change.group}."
 
-    def why(self, key: TopicPartition, told: ChangeResult) -> str | None:
+    def refusal_reason(self, key: TopicPartition, told: ChangeResult) -> str | None:
         """Return a failure reason if the group is still consuming the partition's topic, or None for other errors."""
         is_consumed = told.code in (ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, ErrorCode.NON_EMPTY_GROUP)
         return f"its members are consuming {key[0]}. Stop them first" if is_consumed else None

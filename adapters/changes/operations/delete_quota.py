@@ -71,21 +71,21 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
     done = "changed"
     did = "Deleted"
 
-    def asked(self, values: Values) -> DeleteQuota:
+    def build_change(self, values: Values) -> DeleteQuota:
         return DeleteQuota(entity_of(values), keys=values["keys"])
 
     def confirmation(self, change: DeleteQuota) -> Confirmation:
         return Confirmation.name(" ".join(name or "default" for name in change.entity.values()))
 
-    def words(self, change: DeleteQuota) -> tuple[str, ...]:
-        chosen = (word for key in change.keys for word in ("--limit", BY_KEY[key].word))
+    def command_args(self, change: DeleteQuota) -> tuple[str, ...]:
+        chosen = (word for key in change.keys for word in ("--limit", BY_KEY[key].option_name))
         confirmed = ("--confirm", self.confirmation(change).expected)
         return ("quota", "delete", *entity_words(change.entity), *chosen, *confirmed)
 
-    def kafka_words(self, change: DeleteQuota) -> tuple[str, ...]:
+    def kafka_command_args(self, change: DeleteQuota) -> tuple[str, ...]:
         return kafka_quota_words(change.entity, change.limits)
 
-    def told(self, change: DeleteQuota) -> str:
+    def describe_limits(self, change: DeleteQuota) -> str:
         """Return the names of the deleted quotas, separated by commas."""
         return ", ".join(map(name_of, change.limits))
 
@@ -99,10 +99,12 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
         Raises RequestError if the entity has no quotas or lacks one of the named ones.
         """
         if not before:
-            raise RequestError(0, "NOT_FOUND", f"{self.undone(change)}: it has no quotas.")
+            raise RequestError(0, "NOT_FOUND", f"{self.not_done_text(change)}: it has no quotas.")
         missing = next((key for key in change.keys if key not in before), None)
         if missing is not None:
-            raise RequestError(0, "NOT_FOUND", f"{self.undone(change)}: it has no {name_of(missing)} quota.")
+            raise RequestError(
+                0, "NOT_FOUND", f"{self.not_done_text(change)}: it has no {name_of(missing)} quota."
+            )
         return in_order(dict.fromkeys(change.keys or before))
 
     async def plan(self, context: PlanContext, change: DeleteQuota) -> Draft:

@@ -87,7 +87,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
     typed_again = ("NAME", "Confirm without a prompt by repeating the topic name.")
     done = "changed"
 
-    def asked(self, values: Values) -> DeleteRecords:
+    def build_change(self, values: Values) -> DeleteRecords:
         (kind, until), partitions = values["until"], values["partitions"] or None
         if kind == "offset":
             return DeleteRecords(values["topic"], until, partitions=partitions)
@@ -106,7 +106,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
     def confirmation(self, change: DeleteRecords) -> Confirmation:
         return Confirmation.name(change.topic)
 
-    def words(self, change: DeleteRecords) -> tuple[str, ...]:
+    def command_args(self, change: DeleteRecords) -> tuple[str, ...]:
         until = ("--before-offset", str(change.offset))
         if change.offset is None:
             until = ("--before", iso_utc(change.time_ms or 0))
@@ -159,7 +159,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         await still_the_same(admin, change.topic, change.topic_id)
 
     async def apply(self, context: ApplyContext, plan: Plan, change: DeleteRecords) -> Evidence:
-        context.sent(plan)
+        context.report_sent(plan)
         results = await _delete_with_retries(context, change)
         lost = {
             index: result
@@ -202,7 +202,7 @@ def _build_evidence(change: DeleteRecords, results: _PartitionResults, lost: str
         named = f"partition{'s' if len(unknown) > 1 else ''} {', '.join(unknown[:10])}"
         rest = f" {summary}." if len(results) > len(unknown) else ""
         return Evidence(lost, False, unknown=f"It is unknown whether records were deleted in {named}.{rest}")
-    failures = {index: f"{result.sentence}" for index, result in rejected.items()} | unsent
+    failures = {index: f"{result.reason}" for index, result in rejected.items()} | unsent
     if failures:
         index, reason = next(iter(failures.items()))
         if not done and rejected:
@@ -273,7 +273,7 @@ async def _delete_with_retries(context: ApplyContext, change: DeleteRecords) -> 
                     results[index] = result
         return pending()
 
-    await context.patience.until(attempt, lambda remaining: not remaining)
+    await context.patience.poll_until(attempt, lambda remaining: not remaining)
     return results
 
 
@@ -310,7 +310,7 @@ async def _send_to_leaders(
     ) -> dict[TopicPartition, DeletedRecords | _NoResponse]:
         before = {index: change.before[index] for index in led_partitions[topic.name]}
         sending = delete_records(link, topic.name, before, timeout_s=context.timeout_s * SERVER_SHARE)
-        response, lost = await context.told(sending)
+        response, lost = await context.await_response(sending)
         missing = _NoResponse(lost or "The leader omitted the partition from its response.", was_sent=True)
         return {(topic.name, index): (response or {}).get(index, missing) for index in before}
 

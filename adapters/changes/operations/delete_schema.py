@@ -28,11 +28,13 @@ from ktui.adapters.schemas.subjects import (
     ranges_text,
 )
 from ktui.adapters.typed.fields import Field, whole_number
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _MAX_CONCURRENT_REQUESTS: Final = 8
 
 
+@method_aliases(kept="affected_versions", left="remaining_versions", user_of="find_referrer")
 @frozen
 class DeleteSchema(SchemaChange):
     """A request to delete one version of a subject, or all versions if `version` is None.
@@ -51,25 +53,25 @@ class DeleteSchema(SchemaChange):
         """Return the subject's name for messages, with the version if there is one."""
         return self.subject if self.version is None else str(SubjectVersion(self.subject, self.version))
 
-    def left(self, *, with_deleted: bool) -> tuple[int, ...]:
+    def remaining_versions(self, *, with_deleted: bool) -> tuple[int, ...]:
         """Return the selected versions that the registry still has. This blocks, so run it in a thread."""
         try:
-            numbers = self.registry.numbers(self.subject, with_deleted=with_deleted)
+            numbers = self.registry.version_numbers(self.subject, with_deleted=with_deleted)
         except Absent:
             return ()
         return tuple(number for number in numbers if self.version in (None, number))
 
-    async def kept(self) -> tuple[int, ...]:
+    async def affected_versions(self) -> tuple[int, ...]:
         """Return the versions that the deletion applies to.
 
         Soft-deleted versions are included if the deletion is permanent or no other version is left.
         """
-        active = await in_thread(partial(self.left, with_deleted=False))
+        active = await in_thread(partial(self.remaining_versions, with_deleted=False))
         if active and not self.for_good:
             return active
-        return await in_thread(partial(self.left, with_deleted=True)) or active
+        return await in_thread(partial(self.remaining_versions, with_deleted=True)) or active
 
-    async def user_of(self, numbers: Sequence[int]) -> SubjectVersion | None:
+    async def find_referrer(self, numbers: Sequence[int]) -> SubjectVersion | None:
         """Return a schema that references one of these versions and is not being deleted, or None.
 
         Registries are slow, so several versions are queried concurrently.
@@ -92,7 +94,7 @@ class DeleteSchema(SchemaChange):
     def _referrers(self, number: int) -> tuple[SubjectVersion, ...]:
         """Return the schemas that reference one version of the subject."""
         try:
-            return self.registry.referring(SubjectVersion(self.subject, number))
+            return self.registry.referenced_by(SubjectVersion(self.subject, number))
         except NoSuchPath:
             return ()  # Before Confluent 5.5 there are no references.
 
@@ -121,7 +123,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
     def confirmation(self, change: DeleteSchema) -> Confirmation:
         return Confirmation.name(change.subject)
 
-    def words(self, change: DeleteSchema) -> tuple[str, ...]:
+    def command_args(self, change: DeleteSchema) -> tuple[str, ...]:
         version = () if change.version is None else (str(change.version),)
         for_good = ("--permanent",) if change.for_good else ()
         confirmed = ("--confirm", change.subject, "--schema-registry", change.registry.url)
@@ -133,13 +135,13 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         In any registry, deleting a referenced schema would leave the schemas that use it unreadable.
         """
         prefix = f"{change.text} was not deleted"
-        active = await in_thread(partial(change.left, with_deleted=False))
-        versions = await change.kept()
+        active = await in_thread(partial(change.remaining_versions, with_deleted=False))
+        versions = await change.affected_versions()
         if not versions:
             raise RequestError(404, "NOT_IN_REGISTRY", f"{prefix}: it is not in the registry.")
         if not active and not change.for_good:
             raise NothingToDo(f"{prefix}: it is already soft-deleted and can only be deleted permanently.")
-        referrer = await best_effort(change.user_of(versions), within_s=context.target.timeout_s)
+        referrer = await best_effort(change.find_referrer(versions), within_s=context.target.timeout_s)
         if referrer is not UNKNOWN and referrer is not None:
             raise RequestError(422, "REFERENCE_EXISTS", f"{prefix}: it is referenced by {referrer}.")
         if change.registry.deletes_for_good_only and not change.for_good:
@@ -174,17 +176,17 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         """Raise RequestError if the versions have changed since planning. Producers can register versions at
         any time.
         """
-        if await change.kept() != change.numbers:
+        if await change.affected_versions() != change.numbers:
             raise changed_meanwhile(change.text, "deleted")
 
     async def apply(self, context: ApplyContext, plan: Plan, change: DeleteSchema) -> Evidence:
-        active = await in_thread(partial(change.left, with_deleted=False))
-        context.sent(plan)
+        active = await in_thread(partial(change.remaining_versions, with_deleted=False))
+        context.report_sent(plan)
         deleted, lost = await _send_delete(context, change, for_good=False) if active else ((), None)
         no_versions: tuple[int, ...] = ()
         if change.for_good and lost is not None:
-            is_deleted = await context.sees(
-                Proof(no_versions, lambda: in_thread(partial(change.left, with_deleted=False)))
+            is_deleted = await context.wait_for_proof(
+                Proof(no_versions, lambda: in_thread(partial(change.remaining_versions, with_deleted=False)))
             )
             lost = None if is_deleted else lost
         if change.for_good and lost is None:
@@ -201,8 +203,11 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         unplanned = sorted({*deleted} - {*(change.numbers or deleted)})
         return Evidence(
             lost,
-            await context.sees(
-                Proof(no_versions, lambda: in_thread(partial(change.left, with_deleted=change.for_good)))
+            await context.wait_for_proof(
+                Proof(
+                    no_versions,
+                    lambda: in_thread(partial(change.remaining_versions, with_deleted=change.for_good)),
+                )
             ),
             done=f"Deleted {change.text}{for_good}.",
             unknown=f"It is unknown whether {change.text} was deleted{for_good}.",
@@ -219,7 +224,7 @@ async def _send_delete(
     """Send one delete request, and return the deleted versions and the reason if the response was lost."""
     send = partial(change.registry.delete, change.subject, change.version, for_good=for_good)
     try:
-        deleted, lost = await context.told(in_thread(send))
+        deleted, lost = await context.await_response(in_thread(send))
     except NotInRegistry:
         # Another client deleted it first, or the registry has only one kind of deletion. The caller checks what
         # remains.

@@ -55,10 +55,10 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
     def confirmation(self, change: DeleteTopic) -> Confirmation:
         return Confirmation.name(change.name)
 
-    def words(self, change: DeleteTopic) -> tuple[str, ...]:
+    def command_args(self, change: DeleteTopic) -> tuple[str, ...]:
         return ("topic", "delete", change.name, "--confirm", change.name)
 
-    def kafka_words(self, change: DeleteTopic) -> tuple[str, ...]:
+    def kafka_command_args(self, change: DeleteTopic) -> tuple[str, ...]:
         """Return the equivalent `kafka-topics.sh` command, which deletes by name and never by ID."""
         return ("kafka-topics.sh", "--delete", "--topic", change.name)
 
@@ -117,7 +117,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         }
 
     async def apply(self, context: ApplyContext, plan: Plan, change: DeleteTopic) -> Evidence:
-        context.sent(plan)
+        context.report_sent(plan)
         return await send_deletion(context, change, plan.definitions[0])
 
 
@@ -132,11 +132,11 @@ async def send_deletion(context: ApplyContext, change: DeleteTopic, definition: 
 
     Raises RequestError if the cluster rejects the request.
     """
-    result, lost = await context.answer(context.admin.delete(change, timeout_s=context.timeout_s))
+    result, lost = await context.await_result(context.admin.delete(change, timeout_s=context.timeout_s))
     if result is not None and result.code:
         raise await _request_error(context.admin, change, result)
     if lost is None:
-        context.waiting("Deletion accepted. Waiting for the topic to be removed.")
+        context.report_waiting("Deletion accepted. Waiting for the topic to be removed.")
     holders = replica_brokers(definition.replicas)
     observed = await watch_deleted(context.admin, change.name, change.topic_id, holders, context.patience)
     return _build_evidence(change, observed, lost, context.patience.wait_s)

@@ -50,7 +50,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
     done = "deleted"
     fields = (Field("topics", "Topics", metavar="TOPIC...", is_needed=True, is_many=True, is_here=True),)
 
-    def asked(self, values: Values) -> DeleteTopics:
+    def build_change(self, values: Values) -> DeleteTopics:
         return DeleteTopics(tuple(map(DeleteTopic, values["topics"])))
 
     def check(self, change: DeleteTopics) -> None:
@@ -64,7 +64,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
     def confirmation(self, change: DeleteTopics) -> Confirmation:
         return Confirmation.phrase(f"delete {len(change.topics)} topics")
 
-    def words(self, change: DeleteTopics) -> tuple[str, ...]:
+    def command_args(self, change: DeleteTopics) -> tuple[str, ...]:
         names = [topic.name for topic in change.topics]
         return ("topic", "delete", *names, *(word for name in names for word in ("--confirm", name)))
 
@@ -106,7 +106,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             await topic_there(admin, topic.name, topic.topic_id)
 
     async def apply(self, context: ApplyContext, plan: Plan, change: DeleteTopics) -> Evidence:
-        context.sent(plan)
+        context.report_sent(plan)
         results = await asyncio.gather(
             *(
                 send_deletion(context, topic, definition)

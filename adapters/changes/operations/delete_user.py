@@ -57,10 +57,10 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
     def confirmation(self, change: DeleteUser) -> Confirmation:
         return Confirmation.name(change.user)
 
-    def words(self, change: DeleteUser) -> tuple[str, ...]:
+    def command_args(self, change: DeleteUser) -> tuple[str, ...]:
         return ("user", "delete", change.user, *mechanism_words(change.mechanisms), "--confirm", change.user)
 
-    def kafka_words(self, change: DeleteUser) -> tuple[str, ...]:
+    def kafka_command_args(self, change: DeleteUser) -> tuple[str, ...]:
         entity_args = ("--entity-type", "users", "--entity-name", change.user)
         return ("kafka-configs.sh", "--alter", *entity_args, "--delete-config", ",".join(change.mechanisms))
 
@@ -89,14 +89,14 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
             warnings=tuple(_plan_warnings(change, before, context.principal)),
         )
 
-    def after(self, change: DeleteUser, mechanisms: Collection[str]) -> Iterations:
+    def expected_iterations(self, change: DeleteUser, mechanisms: Collection[str]) -> Iterations:
         """Return an empty mapping, since no credentials remain for the deleted mechanisms."""
         return {}
 
     async def send(self, link: Link, change: DeleteUser, mechanism: str) -> ChangeResult:
         return await delete_credential(link, change.user, mechanism)
 
-    def told(self, change: DeleteUser, mechanisms: Collection[str]) -> str:
+    def success_message(self, change: DeleteUser, mechanisms: Collection[str]) -> str:
         """Return the success message, which names any mechanisms that the user still has."""
         remaining = [name for name in change.before or {} if name not in mechanisms]
         return (

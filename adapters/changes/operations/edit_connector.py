@@ -49,7 +49,7 @@ class EditConnector(ConnectorChange):
     @property
     def shown(self) -> Mapping[str, str | Secret]:
         """Return the values in `sets` for display, with secrets hidden."""
-        return self.before.shown(self.sets)
+        return self.before.masked(self.sets)
 
 
 class EditConnectorOperation(RunningOperation[EditConnector]):
@@ -70,7 +70,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
               option="--file", metavar="FILE", is_file=True),
     )  # fmt: skip
 
-    def asked(self, values: Mapping[str, Any]) -> EditConnector:
+    def build_change(self, values: Mapping[str, Any]) -> EditConnector:
         typed = {key: Secret(value) for key, value in parse_configs(values["pairs"]).items()}
         sets = {**(read_settings(values["file"]) if values["file"] else {}), **typed}
         return EditConnector(values["worker"], values["connector"], sets, values["deletes"])
@@ -83,7 +83,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
     def confirmation(self, change: EditConnector) -> Confirmation:
         return YES
 
-    def words(self, change: EditConnector) -> tuple[str, ...]:
+    def command_args(self, change: EditConnector) -> tuple[str, ...]:
         pairs = (f"{name}={value}" for name, value in change.shown.items())
         deletes = (word for name in change.deletes for word in ("--delete-config", name))
         return ("connector", self.verb, change.connector, *pairs, *deletes, *change.worker.words)
@@ -92,7 +92,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
         worker, prefix = change.worker, f"{change.connector} was not changed"
         await refuse_other_cluster(worker, context.identity.cluster_id)
         current = await worker.configuration(change.connector)
-        after = current.changed(change.sets, change.deletes)
+        after = current.with_changes(change.sets, change.deletes)
         if after == current.values:
             raise NothingToDo(f"{prefix}: it already has these values.")
         await refuse_invalid(worker, change.connector, after, prefix)
@@ -110,7 +110,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
     def undo(self, change: EditConnector, target: ConnectionConfig) -> str:
         """Describe how to restore the previous values, without revealing secrets."""
         del target
-        before, steps = change.before.shown(), []
+        before, steps = change.before.masked(), []
         for name in (*change.sets, *change.deletes):
             if name not in before:
                 steps.append(f"delete {name}")
@@ -144,7 +144,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
 
 def _diff_lines(change: EditConnector) -> Iterator[str]:
     """Yield an "old → new" plan line for each changed config."""
-    before = change.before.shown()
+    before = change.before.masked()
     for name, value in change.shown.items():
         yield f"{name}   {before.get(name, 'not set')} → {value}"
     for name in change.deletes:

@@ -82,10 +82,10 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
     def confirmation(self, change: ElectLeaders) -> Confirmation:
         return YES
 
-    def words(self, change: ElectLeaders) -> tuple[str, ...]:
+    def command_args(self, change: ElectLeaders) -> tuple[str, ...]:
         return ("partition", "elect", *partition_words(change.partitions))
 
-    def kafka_words(self, change: ElectLeaders) -> tuple[str, ...]:
+    def kafka_command_args(self, change: ElectLeaders) -> tuple[str, ...]:
         if sum(map(len, change.partitions.values())) != 1:
             return ("kafka-leader-election.sh", "--election-type", "preferred", "--path-to-json-file", "FILE")
         ((topic, (index,)),) = change.partitions.items()
@@ -122,9 +122,9 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         return {"partitions": {topic: list(indexes) for topic, indexes in change.partitions.items()}}
 
     async def apply(self, context: ApplyContext, plan: Plan, change: ElectLeaders) -> Evidence:
-        context.sent(plan)
+        context.report_sent(plan)
         timeout_s = context.timeout_s * SERVER_SHARE
-        results, lost = await context.told(
+        results, lost = await context.await_response(
             context.admin.client.on_controller(
                 lambda link: elect_preferred(link, change.partitions, timeout_s=timeout_s), context.timeout_s
             )
@@ -137,8 +137,8 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
                 result.code, result.code_name, f"No leader was changed: {_format_failure(key, result)}."
             )
         if lost is None:
-            context.waiting("Election accepted. Waiting for the brokers to report the new leaders.")
-        pending = await context.patience.until(
+            context.report_waiting("Election accepted. Waiting for the brokers to report the new leaders.")
+        pending = await context.patience.poll_until(
             lambda: _unelected_partitions(context, requested - rejected.keys()),
             lambda found: found is not UNKNOWN and not found,
         )
@@ -164,7 +164,7 @@ async def partitions_there(
     admin: AdminClient, partitions: PartitionsToElect
 ) -> dict[tuple[str, int], Partition]:
     """Return the current metadata of the given partitions. Raises RequestError if any of them does not exist."""
-    topics = await admin.topics_named(tuple(partitions))
+    topics = await admin.describe_topics(tuple(partitions))
     rows: dict[tuple[str, int], Partition] = {}
     for name, indexes in partitions.items():
         known = {p.index: p for p in topics[name].partitions} if name in topics else {}
@@ -182,7 +182,9 @@ async def _unelected_partitions(
     """Return the requested partitions that are not led by their preferred replica, or UNKNOWN if metadata
     cannot be read.
     """
-    topics = await best_effort(context.admin.topics_named(tuple(sorted({topic for topic, _ in requested}))))
+    topics = await best_effort(
+        context.admin.describe_topics(tuple(sorted({topic for topic, _ in requested})))
+    )
     if topics is UNKNOWN:
         return UNKNOWN
     elected = {
@@ -224,7 +226,7 @@ def _plan_warnings(
 
 def _format_failure(key: tuple[str, int], result: ChangeResult) -> str:
     """Format a partition's error as `topic-0: reason`."""
-    return f"{key[0]}-{key[1]}: {result.sentence}"
+    return f"{key[0]}-{key[1]}: {result.reason}"
 
 
 def partition_words(partitions: PartitionsToElect) -> tuple[str, ...]:

@@ -28,6 +28,7 @@ from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult, 
 from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT, RecordTooLarge, SizeLimit, limit_of
 from ktui.adapters.typed.fields import Field, Now, each_line, positive_number, whole_number
 from ktui.adapters.typed.sizes import size_bytes
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 Records = AsyncIterable[NewRecord | None]
@@ -84,6 +85,7 @@ _INPUT_FIELDS: Final = (
 """The options that control how the CLI turns input lines into records. The form only asks for a single record."""
 
 
+@method_aliases(take="update_from")
 @dataclass
 class Tally:
     """The progress of a produce operation. `landed` holds the acknowledged records by partition."""
@@ -96,7 +98,7 @@ class Tally:
     limit: SizeLimit | None = None
     """The record size limit. Set before the first record is read from the input."""
 
-    def take(self, writer: TopicWriter) -> None:
+    def update_from(self, writer: TopicWriter) -> None:
         """Copy the writer's current progress."""
         self.landed.update(writer.landed)
         self.first_unwritten = writer.first_unwritten
@@ -140,10 +142,10 @@ class ProduceOperation(Operation[Produce]):
     def subject(self, change: Produce) -> Subject:
         return Subject.topics(change.topic)
 
-    def words(self, change: Produce) -> tuple[str, ...]:
+    def command_args(self, change: Produce) -> tuple[str, ...]:
         return ("produce", change.topic)
 
-    def kafka_words(self, change: Produce) -> tuple[str, ...]:
+    def kafka_command_args(self, change: Produce) -> tuple[str, ...]:
         return ("kafka-console-producer.sh", "--topic", change.topic)
 
     async def plan(self, context: PlanContext, change: Produce) -> Draft:
@@ -177,10 +179,10 @@ class ProduceOperation(Operation[Produce]):
                 f"{text} Nothing was written.",
             )
 
-    def interrupted(self, change: Produce, stage: ChangeStage) -> str:
+    def interruption_message(self, change: Produce, stage: ChangeStage) -> str:
         """Return a message that says how many records were written before the interruption."""
         if stage is ChangeStage.CHECKING:
-            return super().interrupted(change, stage)
+            return super().interruption_message(change, stage)
         first = change.tally.first_unwritten
         unknown = "" if not first else f"; {_first_unacknowledged_text(first)}"
         return f"Interrupted. {_written_count_text(change.tally)} to {change.topic}{unknown}."
@@ -190,12 +192,12 @@ class ProduceOperation(Operation[Produce]):
         writer = await context.admin.writer(change.seen)
         try:
             await writer.start()
-            context.sent(plan)
+            context.report_sent(plan)
             limit = limit_of(change.topic, writer.largest_batch, change.largest_record)
             change.tally.limit = limit
             await _write_records(change, writer, limit)
         except AdapterError as error:
-            change.tally.take(writer)
+            change.tally.update_from(writer)
             return _handle_write_error(change, error)
         except asyncio.CancelledError:
             # Like Kafka's own producer, still write the records that were already accepted.
@@ -205,7 +207,7 @@ class ProduceOperation(Operation[Produce]):
             try:
                 await writer.close()
             finally:  # The task may be cancelled here too.
-                change.tally.take(writer)
+                change.tally.update_from(writer)
         return acknowledged(f"{_written_count_text(change.tally)} to {change.topic}.")
 
 

@@ -96,7 +96,7 @@ class ReassignOperation(Operation[Reassign]):
     fields = MOVE_FIELDS
     intro = "Brokers are chosen by rack, then by load. You can review the plan first."
 
-    def asked(self, values: Values) -> Reassign:
+    def build_change(self, values: Values) -> Reassign:
         wanted = WantedMoves(values["topics"], **dict([values["how"]]))
         if wanted.factor is not None and not wanted.topics:
             raise ConfigError("To change the replication factor, specify at least one topic.")
@@ -122,9 +122,9 @@ class ReassignOperation(Operation[Reassign]):
     def subject(self, change: Reassign) -> Subject:
         return Subject.topics(*dict.fromkeys(topic for topic, _ in change.moves))
 
-    def needs(self, change: Reassign) -> tuple[Need, ...]:
+    def required_permissions(self, change: Reassign) -> tuple[Need, ...]:
         """Return the required permissions, including AlterConfigs on the cluster and topics if a throttle is set."""
-        needs = list(super().needs(change))
+        needs = list(super().required_permissions(change))
         if change.throttle is not None:
             needs.append(Need.cluster(AclOperation.ALTER_CONFIGS))
             needs += [Need.topic(AclOperation.ALTER_CONFIGS, name) for name in self.subject(change).names]
@@ -133,7 +133,7 @@ class ReassignOperation(Operation[Reassign]):
     def confirmation(self, change: Reassign) -> Confirmation:
         return YES
 
-    def words(self, change: Reassign) -> tuple[str, ...]:
+    def command_args(self, change: Reassign) -> tuple[str, ...]:
         moves = (f"{topic}:{index}={':'.join(map(str, new))}" for (topic, index), new in change.moves.items())
         throttle = () if change.throttle is None else ("--throttle", str(change.throttle))
         return (
@@ -144,7 +144,7 @@ class ReassignOperation(Operation[Reassign]):
             "--execute",
         )
 
-    def kafka_words(self, change: Reassign) -> tuple[str, ...]:
+    def kafka_command_args(self, change: Reassign) -> tuple[str, ...]:
         throttle = () if change.throttle is None else ("--throttle", str(change.throttle))
         return ("kafka-reassign-partitions.sh", "--execute", "--reassignment-json-file", "FILE", *throttle)
 
@@ -201,9 +201,9 @@ class ReassignOperation(Operation[Reassign]):
         if change.before is not None:
             await refuse_other_replicas(admin, change.before)
 
-    def interrupted(self, change: Reassign, stage: ChangeStage) -> str:
+    def interruption_message(self, change: Reassign, stage: ChangeStage) -> str:
         """Return the interruption message, with a reminder if a throttle may still be in place."""
-        message = super().interrupted(change, stage)
+        message = super().interruption_message(change, stage)
         return (
             message
             if change.throttle is None or stage is ChangeStage.CHECKING
@@ -213,10 +213,10 @@ class ReassignOperation(Operation[Reassign]):
     async def apply(self, context: ApplyContext, plan: Plan, change: Reassign) -> Evidence:
         current = await replicas_now(context.admin, change.moves)
         throttle = MoveThrottle(context.admin, current, change.moves, context.timeout_s)
-        context.sent(plan)
+        context.report_sent(plan)
         try:
             if change.throttle is not None:
-                await throttle.put_on(change.throttle)
+                await throttle.apply(change.throttle)
             results, lost = await self._send(context, change)
             rejected = (
                 {} if results is None else {key: result for key, result in results.items() if result.code}
@@ -227,7 +227,7 @@ class ReassignOperation(Operation[Reassign]):
                     result.code, result.code_name, f"Nothing was reassigned: {_format_failure(key, result)}."
                 )
         except AdapterError as error:
-            notes = (await throttle.take_off()).notes
+            notes = (await throttle.remove()).notes
             if notes:
                 raise with_sentence(error, " ".join((f"{str(error).rstrip('.')}.", *notes))) from error
             raise
@@ -247,7 +247,7 @@ class ReassignOperation(Operation[Reassign]):
         for (topic, index), new in change.moves.items():
             moves.setdefault(topic, {})[index] = new
         timeout_s = context.timeout_s * SERVER_SHARE
-        return await context.told(
+        return await context.await_response(
             context.admin.client.on_controller(
                 lambda link: alter_reassignments(link, moves, timeout_s=timeout_s), context.timeout_s
             )
@@ -280,7 +280,7 @@ async def _wait_for_completion(
     except NoResponseError as error:
         notes = () if change.throttle is None else (_THROTTLE_REMAINS,)
         return Evidence(str(error), False, unknown="The reassignments continue on the cluster.", notes=notes)
-    removal = await throttle.take_off()
+    removal = await throttle.remove()
     if incomplete is UNKNOWN:
         text = "The reassignments are no longer running, but the current replica assignments cannot be read."
         # An accepted reassignment may have been cancelled since.
@@ -372,7 +372,7 @@ def _throttle_suffix(change: Reassign) -> str:
 
 def _format_failure(key: TopicPartition, result: ChangeResult) -> str:
     """Format a partition's error as `topic-0: reason`."""
-    return f"{key[0]}-{key[1]}: {result.sentence}"
+    return f"{key[0]}-{key[1]}: {result.reason}"
 
 
 def _throttle_warnings(

@@ -79,11 +79,11 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
               option="--reference", metavar="NAME=SUBJECT[:VERSION]", is_many=True),
     )  # fmt: skip
 
-    def asked(self, values: Values) -> RegisterSchema:
+    def build_change(self, values: Values) -> RegisterSchema:
         kind = kind_of(values)
         if kind is None:
             raise ConfigError("Specify the schema type with --type: AVRO, JSON or PROTOBUF.")
-        return super().asked({**values, "kind": kind, "text": ""})
+        return super().build_change({**values, "kind": kind, "text": ""})
 
     def with_files(self, change: RegisterSchema) -> RegisterSchema:
         """Return the change with the schema text read from its file and the references resolved."""
@@ -91,7 +91,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
             change, text=read_text(change.file), uses=read_uses(change.registry, change.references)
         )
 
-    def words(self, change: RegisterSchema) -> tuple[str, ...]:
+    def command_args(self, change: RegisterSchema) -> tuple[str, ...]:
         uses = (f"{use.name}={use.subject}:{use.version}" for use in change.uses or ())
         references = (word for use in uses for word in ("--reference", use))
         address = ("--schema-registry", change.registry.url)
@@ -126,10 +126,10 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
     async def apply(self, context: ApplyContext, plan: Plan, change: RegisterSchema) -> Evidence:
         latest = await _latest_version(change)
         kind, uses = _type_and_references(change, latest)
-        context.sent(plan)
+        context.report_sent(plan)
         send = partial(change.registry.register, change.subject, change.text, kind, uses)
         try:
-            schema, lost = await context.told(in_thread(send))
+            schema, lost = await context.await_response(in_thread(send))
         except (RegistryDeclined, NotInRegistry) as error:
             raise RequestError(0, "REFUSED", f"{change.file} was not registered: {error}") from None
         found: list[int] = []
@@ -137,11 +137,11 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         async def is_registered() -> bool:
             number = await _find_version(change, latest)
             if number is None and schema is not None:
-                number = await in_thread(partial(change.registry.number_of, change.subject, schema))
+                number = await in_thread(partial(change.registry.version_with_id, change.subject, schema))
             found.extend(() if number is None else (number,))
             return number is not None
 
-        is_seen = await context.sees(Proof(True, is_registered))
+        is_seen = await context.wait_for_proof(Proof(True, is_registered))
         return Evidence(
             lost,
             is_seen,

@@ -28,10 +28,10 @@ class ResetConnectorOffsetsOperation(ConnectorOffsetsOperation[ResetConnectorOff
     verb = "reset-offsets"
     request = ("DELETE", "/offsets")
 
-    def steps(self, change: ResetConnectorOffsets) -> Iterator[str]:
-        return (f"{entry.where}   {entry.told} → none" for entry in change.before)
+    def diff_lines(self, change: ResetConnectorOffsets) -> Iterator[str]:
+        return (f"{entry.partition_text}   {entry.offset_text} → none" for entry in change.before)
 
-    def are_so(self, change: ResetConnectorOffsets, offsets: Offsets) -> bool:
+    def offsets_match(self, change: ResetConnectorOffsets, offsets: Offsets) -> bool:
         """Return whether all the connector's offsets have been cleared."""
         del change
         return all(entry.offset is None for entry in offsets)

@@ -85,7 +85,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     fields = FIELDS
     intro = "The group must have no active members. You can review the new offsets before they are committed."
 
-    def asked(self, values: Values) -> ResetOffsets:
+    def build_change(self, values: Values) -> ResetOffsets:
         (kind, value), only = values["aim"], values["only"]
         aim = ResetTarget(kind.replace("_", "-"))
         if aim is ResetTarget.FILE:
@@ -116,10 +116,10 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     def confirmation(self, change: ResetOffsets) -> Confirmation:
         return YES
 
-    def words(self, change: ResetOffsets) -> tuple[str, ...]:
+    def command_args(self, change: ResetOffsets) -> tuple[str, ...]:
         return ("group", "reset", change.group, *_target_args(change), *_topic_args(change), "--execute")
 
-    def kafka_words(self, change: ResetOffsets) -> tuple[str, ...]:
+    def kafka_command_args(self, change: ResetOffsets) -> tuple[str, ...]:
         if change.aim in (ResetTarget.TIME, ResetTarget.SKIP):
             return ()
         is_whole = not change.only and change.aim is not ResetTarget.FILE
@@ -176,7 +176,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             "moves": [asdict(move) for move in change.moves],
         }
 
-    async def foreseen(self, admin: AdminClient, change: ResetOffsets) -> ResetOffsets:
+    async def resolve_scope(self, admin: AdminClient, change: ResetOffsets) -> ResetOffsets:
         """Return the change with its topics filled in from the group's committed offsets, if none were named."""
         if change.only:
             return change
@@ -201,12 +201,12 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         """Return whether the group's committed offsets match the planned ones."""
         return _new_offsets(change).items() <= (await _fetch_committed_offsets(admin, change.group)).items()
 
-    def sentence(self, change: ResetOffsets) -> str:
+    def success_message(self, change: ResetOffsets) -> str:
         """Return the success message."""
         to = f" to {change.time_text}" if change.time_text else ""
         return f"Reset the offsets of {change.group} in {counted(len(change.moves), 'partition')}{to}."
 
-    def why(self, key: TopicPartition, told: ChangeResult) -> str | None:
+    def refusal_reason(self, key: TopicPartition, told: ChangeResult) -> str | None:
         """Return a failure reason if the group has gained members, or None for other errors."""
         del key
         return "it now has active members" if told.code in LIVE else None
@@ -241,7 +241,7 @@ async def _describe_topics(
     named = [name for name, _ in change.only]
     if named:
         return {name: await topic_there(admin, name) for name in dict.fromkeys(named)}
-    return dict(await admin.topics_named(list(dict.fromkeys(topic for topic, _ in offsets))))
+    return dict(await admin.describe_topics(list(dict.fromkeys(topic for topic, _ in offsets))))
 
 
 def _select_partitions(

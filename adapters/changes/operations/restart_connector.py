@@ -33,7 +33,7 @@ class RestartConnectorOperation(RunningOperation[RestartConnector]):
     request = ("POST", "/restart?includeTasks=true&onlyFailed=true")
     no_undo = "not needed. The connector resumes from its last offsets."
 
-    def refuse(self, found: Connector) -> None:
+    def check_state(self, found: Connector) -> None:
         """Raise NothingToDo if neither the connector nor any of its tasks has failed."""
         if not found.can_restart:
             text = f"Nothing was restarted: neither {found.name} nor any of its tasks has failed."
@@ -45,10 +45,10 @@ class RestartConnectorOperation(RunningOperation[RestartConnector]):
         Workers before 3.0 restart only the connector and return no body, so each failed task is then restarted
         separately.
         """
-        context.sent(plan)
+        context.report_sent(plan)
         worker, name = change.worker, change.connector
         method, action = self.request
-        response, lost = await context.told(worker.send(method, name, action))
+        response, lost = await context.await_response(worker.send(method, name, action))
         if response is not None or lost is not None:
             return lost
         found = await best_effort(worker.connector(name))
@@ -56,7 +56,7 @@ class RestartConnectorOperation(RunningOperation[RestartConnector]):
             return "The Connect worker did not report which tasks have failed."
         for task in found.failed:
             try:
-                _, lost = await context.told(worker.send(method, name, f"/tasks/{task.id}/restart"))
+                _, lost = await context.await_response(worker.send(method, name, f"/tasks/{task.id}/restart"))
             except AdapterError as error:  # Not "nothing was sent": the connector itself was restarted.
                 lost = str(error)
             if lost is not None:
@@ -65,4 +65,4 @@ class RestartConnectorOperation(RunningOperation[RestartConnector]):
 
     def proof(self, change: RestartConnector) -> Proof[bool]:
         """Return a `Proof` that nothing is failed any more. A failed connector or task never recovers by itself."""
-        return Proof(True, partial(self.has_come, change))
+        return Proof(True, partial(self.is_applied, change))

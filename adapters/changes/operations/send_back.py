@@ -143,18 +143,18 @@ class SendBackOperation(Operation[SendBack]):
             return Subject.topics(change.to or change.topic)
         return Subject.topics(*sorted(change.choice.by_target))
 
-    def needs(self, change: SendBack) -> tuple[Need, ...]:
+    def required_permissions(self, change: SendBack) -> tuple[Need, ...]:
         """Return the Write permission for each target topic. Planning has already proved Read access."""
         return tuple(Need.topic(AclOperation.WRITE, name) for name in self.subject(change).names)
 
     def confirmation(self, change: SendBack) -> Confirmation:
         return YES
 
-    def undone(self, change: SendBack) -> str:
+    def not_done_text(self, change: SendBack) -> str:
         """Return the phrase that reports that no dead letters were sent back."""
         return f"No dead letters from {change.topic} were sent back"
 
-    def words(self, change: SendBack) -> tuple[str, ...]:
+    def command_args(self, change: SendBack) -> tuple[str, ...]:
         options = (
             *(("--cause", cause) for cause in change.causes),
             ("--record", change.only and "{}:{}".format(*change.only)),
@@ -188,7 +188,7 @@ class SendBackOperation(Operation[SendBack]):
         if not choice.letters and any(target and target.is_unwritable for target in choice.targets.values()):
             # Nothing else is blocked, so show the whole plan and let the permission guard refuse it.
             choice = await _select_letters(context, change, log, skips_unwritable=False)
-        faults = log.fault_sentences()
+        faults = log.error_messages()
         if not choice.letters:
             raise _nothing_to_send_error(change, choice, faults)
         check_authorization = partial(is_authorized_for, transactional_id=change.transactional_id)
@@ -232,10 +232,10 @@ class SendBackOperation(Operation[SendBack]):
         for target in change.choice.written_to:
             await topic_there(admin, target.topic.name, target.topic.id)
 
-    def interrupted(self, change: SendBack, stage: ChangeStage) -> str:
+    def interruption_message(self, change: SendBack, stage: ChangeStage) -> str:
         """Return a message that says how many records were sent before the interruption."""
         if stage is ChangeStage.CHECKING:
-            return super().interrupted(change, stage)
+            return super().interruption_message(change, stage)
         return f"Interrupted. {_sent_summary(change)}. {GOES_ON}"
 
     async def apply(self, context: ApplyContext, plan: Plan, change: SendBack) -> Evidence:
@@ -254,7 +254,7 @@ class SendBackOperation(Operation[SendBack]):
                     f"Cannot write the send-back journal {choice.journal}: {error.strerror}. Nothing was sent."
                 ) from None
             sender = Sending(context, change, choice, await asyncio.to_thread(Journal, choice.journal))
-            context.sent(plan)
+            context.report_sent(plan)
             try:
                 await sender.run()
             except AdapterError as error:
@@ -275,14 +275,14 @@ async def _select_letters(
         ending = await ending_of(context.admin, sent.last)
         if ending in (Ending.OPEN, Ending.UNTOLD):
             choice.broken_off = len(sent.last.letters), ending
-        sent.end_last(is_stored=ending is Ending.COMMITTED)
+        sent.resolve_pending(is_stored=ending is Ending.COMMITTED)
     choice.history = sent.by_target
     if change.only is not None:
         partition, offset = change.only
         spans = {partition: range(offset, offset + 1)} if offset in spans.get(partition, ()) else {}
     await choose(context.admin, change, choice, log.records(spans), sent.letters)
     if change.only is None and len(choice.letters) != change.first:
-        choice.unread = log.fault_sentences()
+        choice.unread = log.error_messages()
     return choice
 
 

@@ -21,9 +21,11 @@ from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
 from ktui.adapters.schemas.rules import INHERITED, NO_RULE, RULES
 from ktui.adapters.schemas.subjects import NotInRegistry, RegistryDeclined, in_thread
 from ktui.adapters.typed.fields import Field, Values
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 
+@method_aliases(now="read_current_level")
 @frozen
 class SetCompatibility(SchemaChange):
     """A request to set a compatibility level. `rule` is one of `RULES`, or `INHERITED` to use the global level."""
@@ -37,11 +39,11 @@ class SetCompatibility(SchemaChange):
         """Return the subject's name for messages, or "all subjects" for the global level."""
         return self.subject or ALL_SUBJECTS
 
-    def now(self) -> str:
+    def read_current_level(self) -> str:
         """Read the current compatibility level from the registry. This blocks, so run it in a thread."""
         if self.subject is None:
-            return self.registry.general_rule()
-        return self.registry.own_rule(self.subject) or INHERITED
+            return self.registry.global_compatibility()
+        return self.registry.subject_compatibility(self.subject) or INHERITED
 
 
 class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
@@ -64,7 +66,7 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
         f"Confirm a change to the global level without a prompt by passing '{ALL_SUBJECTS}'.",
     )
 
-    def asked(self, values: Values) -> SetCompatibility:
+    def build_change(self, values: Values) -> SetCompatibility:
         return SetCompatibility(
             values["registry"], None if values["is_for_all"] else values["subject"], values["rule"]
         )
@@ -86,7 +88,7 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
     def confirmation(self, change: SetCompatibility) -> Confirmation:
         return Confirmation.phrase(ALL_SUBJECTS) if change.subject is None else YES
 
-    def words(self, change: SetCompatibility) -> tuple[str, ...]:
+    def command_args(self, change: SetCompatibility) -> tuple[str, ...]:
         subject = ("--confirm", ALL_SUBJECTS) if change.subject is None else (change.subject,)
         return (
             "schema",
@@ -99,14 +101,14 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
         )
 
     async def plan(self, context: PlanContext, change: SetCompatibility) -> Draft:
-        current = await in_thread(change.now)
+        current = await in_thread(change.read_current_level)
         if current == change.rule:
             raise NothingToDo(
                 f"Nothing was changed: the compatibility level of {change.text} is already {current}."
             )
         if change.rule == INHERITED:
             await _check_no_settings_are_lost(change)
-        global_level = await in_thread(change.registry.general_rule)
+        global_level = await in_thread(change.registry.global_compatibility)
         warnings = []
         if change.rule == NO_RULE:
             warnings.append(
@@ -128,21 +130,23 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
             replace(change, before=current),
             request=f"PUT /config{'' if change.subject is None else f'/{change.subject}'}: {change.rule}",
             receiver=change.registry.url,
-            undo=ktui_line(self.words(replace(change, rule=current)), context.target),
+            undo=ktui_line(self.command_args(replace(change, rule=current)), context.target),
             facts=(f"{change.text}   {describe(current)} → {describe(change.rule)}",),
             warnings=tuple(warnings),
         )
 
     async def recheck(self, admin: AdminClient, change: SetCompatibility) -> None:
         """Raise RequestError if the level has changed since planning."""
-        if await in_thread(change.now) != change.before:
+        if await in_thread(change.read_current_level) != change.before:
             raise changed_meanwhile(change.text, "changed")
 
     async def apply(self, context: ApplyContext, plan: Plan, change: SetCompatibility) -> Evidence:
-        context.sent(plan)
+        context.report_sent(plan)
         level = None if change.rule == INHERITED else change.rule
         try:
-            _, lost = await context.told(in_thread(partial(change.registry.set_rule, change.subject, level)))
+            _, lost = await context.await_response(
+                in_thread(partial(change.registry.set_compatibility, change.subject, level))
+            )
         except (RegistryDeclined, NotInRegistry) as error:
             hint = (
                 ""
@@ -154,7 +158,7 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
 
         return Evidence(
             lost,
-            await context.sees(Proof(change.rule, lambda: in_thread(change.now))),
+            await context.wait_for_proof(Proof(change.rule, lambda: in_thread(change.read_current_level))),
             done=f"Set the compatibility level of {change.text} to {level or 'the global level'}.",
             unknown=f"It is unknown whether {change.text} was changed.",
             unseen=f"The registry accepted {change.rule}, but does not report it yet.",
@@ -166,8 +170,8 @@ async def _check_no_settings_are_lost(change: SetCompatibility) -> None:
 
     Registries before Confluent 8 delete them together.
     """
-    other_settings = await in_thread(partial(change.registry.beside_rule, change.subject or ""))
-    if other_settings and not await in_thread(change.registry.resets_rules):
+    other_settings = await in_thread(partial(change.registry.other_config_keys, change.subject or ""))
+    if other_settings and not await in_thread(change.registry.can_reset_compatibility):
         text = (
             f"{change.text} was not changed: before Confluent 8, removing a compatibility level also removes "
             f"{', '.join(other_settings)}. Set an explicit level instead."
@@ -177,7 +181,7 @@ async def _check_no_settings_are_lost(change: SetCompatibility) -> None:
 
 async def _subject_exists(change: SetCompatibility) -> bool:
     try:
-        await in_thread(partial(change.registry.numbers, change.subject or ""))
+        await in_thread(partial(change.registry.version_numbers, change.subject or ""))
     except NotInRegistry:
         return False
     return True

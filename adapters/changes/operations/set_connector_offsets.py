@@ -41,7 +41,7 @@ class SetConnectorOffsetsOperation(ConnectorOffsetsOperation[SetConnectorOffsets
               is_many=True),
     )  # fmt: skip
 
-    def asked(self, values: Values) -> SetConnectorOffsets:
+    def build_change(self, values: Values) -> SetConnectorOffsets:
         saved = read_offsets(values["file"]) if values["file"] else ()
         offsets = with_typed(saved, parse_offsets(values["typed"]))
         return SetConnectorOffsets(values["worker"], values["connector"], offsets)
@@ -51,23 +51,25 @@ class SetConnectorOffsetsOperation(ConnectorOffsetsOperation[SetConnectorOffsets
         if not change.offsets:
             raise ConfigError("No offsets specified. Pass a FILE or --offset TOPIC:PARTITION=OFFSET.")
 
-    def words(self, change: SetConnectorOffsets) -> tuple[str, ...]:
+    def command_args(self, change: SetConnectorOffsets) -> tuple[str, ...]:
         offset_args = [
-            word for entry in change.offsets for word in ("--offset", f"{entry.where}={entry.told}")
+            word
+            for entry in change.offsets
+            for word in ("--offset", f"{entry.partition_text}={entry.offset_text}")
         ]
-        return (*super().words(change), *offset_args)
+        return (*super().command_args(change), *offset_args)
 
-    def steps(self, change: SetConnectorOffsets) -> Iterator[str]:
-        before = {entry.place: entry for entry in change.before}
+    def diff_lines(self, change: SetConnectorOffsets) -> Iterator[str]:
+        before = {entry.partition_key: entry for entry in change.before}
         for entry in change.offsets:
-            current = before.get(entry.place)
+            current = before.get(entry.partition_key)
             if not entry.is_at(current):
-                yield f"{entry.where}   {'none' if current is None else current.told} → {entry.told}"
+                yield f"{entry.partition_text}   {'none' if current is None else current.offset_text} → {entry.told}"
 
     def body(self, change: SetConnectorOffsets) -> Secret:
         """Return the new offsets as the JSON request body."""
         return Secret(json.dumps({"offsets": [entry.document for entry in change.offsets]}))
 
-    def are_so(self, change: SetConnectorOffsets, offsets: Offsets) -> bool:
-        current = {entry.place: entry for entry in offsets}
-        return all(entry.is_at(current.get(entry.place)) for entry in change.offsets)
+    def offsets_match(self, change: SetConnectorOffsets, offsets: Offsets) -> bool:
+        current = {entry.partition_key: entry for entry in offsets}
+        return all(entry.is_at(current.get(entry.partition_key)) for entry in change.offsets)

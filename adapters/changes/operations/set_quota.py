@@ -60,7 +60,7 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
     done = "changed"
     did = "Set"
 
-    def asked(self, values: Values) -> SetQuota:
+    def build_change(self, values: Values) -> SetQuota:
         return SetQuota(entity_of(values), limits_of(values))
 
     def check(self, change: SetQuota) -> None:
@@ -77,13 +77,13 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
     def confirmation(self, change: SetQuota) -> Confirmation:
         return YES
 
-    def words(self, change: SetQuota) -> tuple[str, ...]:
+    def command_args(self, change: SetQuota) -> tuple[str, ...]:
         return ("quota", "set", *entity_words(change.entity), *limit_words(change.limits))
 
-    def kafka_words(self, change: SetQuota) -> tuple[str, ...]:
+    def kafka_command_args(self, change: SetQuota) -> tuple[str, ...]:
         return kafka_quota_words(change.entity, change.limits)
 
-    def told(self, change: SetQuota) -> str:
+    def describe_limits(self, change: SetQuota) -> str:
         return limits_text(change.limits)
 
     async def limits(self, admin: AdminClient, change: SetQuota) -> Limits:
@@ -95,7 +95,7 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
         before = limits_now(quotas, change.entity)
         new = {key: value for key, value in change.limits.items() if before.get(key) != value}
         if not new:
-            raise NothingToDo(f"{self.undone(change)}: it already has these quotas.")
+            raise NothingToDo(f"{self.not_done_text(change)}: it already has these quotas.")
         planned = replace(change, limits=new, before=before)
         inverse = replace(change, limits={key: before.get(key) for key in new})
         scope = reach_text(change.entity)
@@ -103,7 +103,7 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
         return Draft(
             planned,
             request=f"AlterClientQuotas: {self.subject(change).text}",
-            undo=ktui_line(self.words(inverse), context.target),
+            undo=ktui_line(self.command_args(inverse), context.target),
             facts=(
                 *difference(before, new),
                 *(() if is_default else (scope,)),

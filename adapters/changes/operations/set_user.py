@@ -95,12 +95,12 @@ class SetUserOperation(CredentialsOperation[SetUser]):
     def confirmation(self, change: SetUser) -> Confirmation:
         return YES
 
-    def words(self, change: SetUser) -> tuple[str, ...]:
+    def command_args(self, change: SetUser) -> tuple[str, ...]:
         count = () if change.iterations is None else ("--iterations", str(change.iterations))
         return ("user", "set", change.user, *mechanism_words(change.mechanisms), *count)
 
-    def kafka_words(self, change: SetUser) -> tuple[str, ...]:
-        after = self.after(change, change.mechanisms)
+    def kafka_command_args(self, change: SetUser) -> tuple[str, ...]:
+        after = self.expected_iterations(change, change.mechanisms)
         settings = ",".join(f"{name}=[iterations={count},password=***]" for name, count in after.items())
         entity_args = ("--entity-type", "users", "--entity-name", change.user)
         return ("kafka-configs.sh", "--alter", *entity_args, "--add-config", settings)
@@ -109,7 +109,7 @@ class SetUserOperation(CredentialsOperation[SetUser]):
         before = await credentials_now(context.admin, change.user)
         names = change.mechanisms or tuple(name for name in before if name in MECHANISMS) or (SHA_512,)
         change = replace(change, mechanisms=tuple(dict.fromkeys(names)), before=before)
-        after = self.after(change, change.mechanisms)
+        after = self.expected_iterations(change, change.mechanisms)
         return Draft(
             change,
             request=f"AlterUserScramCredentials: set {change.user}",
@@ -118,18 +118,18 @@ class SetUserOperation(CredentialsOperation[SetUser]):
             warnings=tuple(_plan_warnings(change, before, context.principal)),
         )
 
-    def after(self, change: SetUser, mechanisms: Collection[str]) -> Iterations:
+    def expected_iterations(self, change: SetUser, mechanisms: Collection[str]) -> Iterations:
         before = change.before or {}
         return {
             name: change.iterations or min(max(before.get(name, LEAST), LEAST), MOST) for name in mechanisms
         }
 
     async def send(self, link: Link, change: SetUser, mechanism: str) -> ChangeResult:
-        count = self.after(change, (mechanism,))[mechanism]
+        count = self.expected_iterations(change, (mechanism,))[mechanism]
         credential = await asyncio.to_thread(credential_of, change.password, mechanism, count)
         return await set_credential(link, change.user, credential)
 
-    def told(self, change: SetUser, mechanisms: Collection[str]) -> str:
+    def success_message(self, change: SetUser, mechanisms: Collection[str]) -> str:
         return f"Set the password of {change.user}." if change.before else f"Created user {change.user}."
 
 

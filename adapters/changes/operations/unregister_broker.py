@@ -59,10 +59,10 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
     def confirmation(self, change: UnregisterBroker) -> Confirmation:
         return Confirmation.name(str(change.broker))
 
-    def words(self, change: UnregisterBroker) -> tuple[str, ...]:
+    def command_args(self, change: UnregisterBroker) -> tuple[str, ...]:
         return ("broker", "unregister", str(change.broker), "--confirm", str(change.broker))
 
-    def kafka_words(self, change: UnregisterBroker) -> tuple[str, ...]:
+    def kafka_command_args(self, change: UnregisterBroker) -> tuple[str, ...]:
         return ("kafka-cluster.sh", "unregister", "--id", str(change.broker))
 
     async def plan(self, context: PlanContext, change: UnregisterBroker) -> Draft:
@@ -97,14 +97,14 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
             )
 
     async def apply(self, context: ApplyContext, plan: Plan, change: UnregisterBroker) -> Evidence:
-        context.sent(plan)
+        context.report_sent(plan)
         send = partial(unregister_broker, broker_id=change.broker)
-        result, lost = await context.answer(context.admin.client.on_controller(send, context.timeout_s))
+        result, lost = await context.await_result(context.admin.client.on_controller(send, context.timeout_s))
         if result is not None and result.code:
             raise refusal_error(
                 result, f"Broker {change.broker} was not unregistered", needs="Alter on Cluster"
             )
-        is_registered = await context.patience.until(
+        is_registered = await context.patience.poll_until(
             lambda: best_effort(_is_registered(context.admin, change.broker)),
             lambda registered: registered is False or registered is None,
         )

@@ -147,7 +147,7 @@ def _quota_field(
         limit.key,
         label or limit.name.capitalize(),
         text,
-        option=f"--{limit.word}",
+        option=f"--{limit.option_name}",
         metavar=metavar,
         read=_allow_none(read),
         emptied=NONE,
@@ -179,7 +179,9 @@ def limits_of(values: Values) -> Mapping[str, float | None]:
 def limit_words(limits: Mapping[str, float | None]) -> tuple[str, ...]:
     """Return the command-line arguments that set these quotas."""
     known = [limit for limit in LIMITS if limit.key in limits]
-    return tuple(word for limit in known for word in (f"--{limit.word}", exact_text(limits[limit.key])))
+    return tuple(
+        word for limit in known for word in (f"--{limit.option_name}", exact_text(limits[limit.key]))
+    )
 
 
 def exact_text(value: float | None) -> str:
@@ -200,7 +202,9 @@ def named_limit(text: str, now: Now) -> str:
     """Return the Kafka key for a quota given by its ktui name or its Kafka key. Raises ValueError if it is unknown."""
     del now
     word = text.lower().replace("_", "-")
-    found = next((limit for limit in LIMITS if word in (limit.word, limit.key.replace("_", "-"))), None)
+    found = next(
+        (limit for limit in LIMITS if word in (limit.option_name, limit.key.replace("_", "-"))), None
+    )
     if found is None:
-        raise ValueError(f"must be one of {', '.join(limit.word for limit in LIMITS)}")
+        raise ValueError(f"must be one of {', '.join(limit.option_name for limit in LIMITS)}")
     return found.key

@@ -22,6 +22,7 @@ from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import RequestError
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _MAX_LISTED_QUOTAS: Final = 5
@@ -42,6 +43,7 @@ class QuotaChange(Change):
 Q = TypeVar("Q", bound=QuotaChange)
 
 
+@method_aliases(told="describe_limits")
 class QuotaOperation(Operation[Q]):
     """The base class for operations that send AlterClientQuotas and read the quotas back to verify."""
 
@@ -61,7 +63,7 @@ class QuotaOperation(Operation[Q]):
         return {"limits": dict(change.limits), "before": dict(change.before or {})}
 
     @abstractmethod
-    def told(self, change: Q) -> str:
+    def describe_limits(self, change: Q) -> str:
         """Return the changed quotas as text for the success message."""
 
     @abstractmethod
@@ -76,7 +78,7 @@ class QuotaOperation(Operation[Q]):
         current = limits_now(await quotas_now(admin), change.entity)
         if change.before is not None and current != change.before:
             text = (
-                f"{self.undone(change)}: its quotas have changed since the plan was made. Review them and try "
+                f"{self.not_done_text(change)}: its quotas have changed since the plan was made. Review them and try "
                 "again."
             )
             raise RequestError(0, "CHANGED_MEANWHILE", text)
@@ -90,25 +92,27 @@ class QuotaOperation(Operation[Q]):
         return result
 
     async def apply(self, context: ApplyContext, plan: Plan, change: Q) -> Evidence:
-        context.sent(plan)
+        context.report_sent(plan)
         sending = _send_request(
             context.admin, change.entity, change.limits, context.timeout_s, validate_only=False
         )
-        result, lost = await context.answer(sending)
+        result, lost = await context.await_result(sending)
         if result is not None and result.code:
             raise self._request_error(change, result)
         entity = entity_text(change.entity)
         return Evidence(
             lost,
-            await context.sees(Proof(change.limits, partial(_read_changed_limits, context.admin, change))),
-            done=f"{self.did} quotas for {entity}: {self.told(change)}.",
+            await context.wait_for_proof(
+                Proof(change.limits, partial(_read_changed_limits, context.admin, change))
+            ),
+            done=f"{self.did} quotas for {entity}: {self.describe_limits(change)}.",
             unknown=f"It is unknown whether the quotas for {entity} were changed.",
             unseen=f"The quota change for {entity} was accepted, but the broker does not report it yet.",
         )
 
     def _request_error(self, change: Q, result: ChangeResult) -> RequestError:
         """Convert a failed AlterClientQuotas result into a RequestError."""
-        return refusal_error(result, self.undone(change), needs="AlterConfigs on Cluster")
+        return refusal_error(result, self.not_done_text(change), needs="AlterConfigs on Cluster")
 
 
 async def quotas_now(admin: AdminClient) -> tuple[Quota, ...]:

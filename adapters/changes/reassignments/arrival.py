@@ -37,12 +37,12 @@ async def watch_moves(
     deadline = context.patience.deadline()
     while True:
         running = await _list_with_retries(context)
-        throttle.see(running)
+        throttle.note_running(running)
         moving = asked.keys() & running.keys()
         if moving:
             deadline = context.patience.deadline()
             done = len(asked) - len(moving)
-            context.waiting(f"Reassigning: {done:,} of {counted(len(asked), 'partition')} done.")
+            context.report_waiting(f"Reassigning: {done:,} of {counted(len(asked), 'partition')} done.")
             await asyncio.sleep(context.patience.poll_s * _POLL_INTERVAL_FACTOR)
             continue
         # If a partition is neither moving nor in place, the metadata may just be stale.
@@ -65,7 +65,7 @@ async def _list_with_retries(context: ApplyContext) -> Mapping[TopicPartition, R
             return running
         if time.monotonic() > deadline:
             raise NoResponseError("The cluster has stopped reporting its reassignments.")
-        context.waiting("Cannot list the reassignments in progress. Retrying.")
+        context.report_waiting("Cannot list the reassignments in progress. Retrying.")
         await asyncio.sleep(context.patience.poll_s * _POLL_INTERVAL_FACTOR)
 
 
@@ -73,7 +73,7 @@ async def _find_misplaced(
     admin: AdminClient, targets: Mapping[TopicPartition, Replicas]
 ) -> Misplaced | Unknown:
     """Return the partitions whose replicas differ from the target, or UNKNOWN if the topics cannot be described."""
-    topics = await best_effort(admin.topics_named(sorted({topic for topic, _ in targets})))
+    topics = await best_effort(admin.describe_topics(sorted({topic for topic, _ in targets})))
     if topics is UNKNOWN:
         return UNKNOWN
     current = {(name, p.index): p.replicas for name, topic in topics.items() for p in topic.partitions}

@@ -26,6 +26,7 @@ from ktui.adapters.changes.topics.warnings import named_brokers
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import AdapterError
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 SAME_MOMENT_S: Final = 10.0
@@ -43,6 +44,7 @@ class Ended:
     """Whether part of the throttle could not be removed."""
 
 
+@method_aliases(put_on="apply", see="note_running", take_off="remove")
 class MoveThrottle:
     """The replication throttle of one reassignment.
 
@@ -69,7 +71,7 @@ class MoveThrottle:
         self._added: dict[str, Mapping[str, frozenset[str]]] = {}
         """The throttled-replica entries to remove afterwards, by topic and config."""
 
-    async def put_on(self, rate: int) -> None:
+    async def apply(self, rate: int) -> None:
         """Set the throttle rate on the brokers involved, and the throttled replicas on the topics.
 
         Raises RequestError if a broker or topic rejects its config. Configs that were already set stay set.
@@ -94,7 +96,7 @@ class MoveThrottle:
             extended = {key: merged(before.get(key), added) for key, added in settings.items()}
             await self._alter_configs(ConfigOwner.topic(topic), _changed_values(before, extended))
 
-    def see(self, running: Mapping[TopicPartition, Reassignment]) -> None:
+    def note_running(self, running: Mapping[TopicPartition, Reassignment]) -> None:
         """Record the brokers of other reassignments that started at about the same time as this one.
 
         Two reassignments that start together each find the other's throttle before they can see what it is for.
@@ -102,7 +104,7 @@ class MoveThrottle:
         if time.monotonic() < self._began_at + SAME_MOMENT_S:
             self._busy |= brokers_of(move for key, move in running.items() if key not in self._moves)
 
-    async def take_off(self) -> Ended:
+    async def remove(self) -> Ended:
         """Remove the throttle and restore the previous rates.
 
         Brokers with other running reassignments stay throttled, because those may depend on it.

@@ -16,6 +16,7 @@ from typing import Final
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import ConfigError
+from ktui.aliases import method_aliases
 
 Replicas = tuple[int, ...]
 _LARGE_SHARE: Final = 0.01
@@ -26,6 +27,7 @@ Smaller replicas are spread by count, because otherwise they would all go to one
 _MIN_LARGE_BYTES: Final = 1 << 20
 
 
+@method_aliases(best="best_target", worst="replica_to_remove")
 @dataclass
 class Brokers:
     """The brokers that can receive replicas, with their racks and load. Planning updates the load as it goes."""
@@ -37,7 +39,7 @@ class Brokers:
     room: dict[int, float] = field(default_factory=dict)
     """The bytes that each broker can add before its disk counts as full, where known."""
 
-    def best(self, replicas: Replicas, large: int = 0) -> int | None:
+    def best_target(self, replicas: Replicas, large: int = 0) -> int | None:
         """Return the best broker for an additional replica, or None if every broker already has one.
 
         `large` is the replica's size in bytes if it counts as large, and otherwise 0.
@@ -54,7 +56,7 @@ class Brokers:
             default=None,
         )
 
-    def worst(self, row: Partition, replicas: Replicas) -> int:
+    def replica_to_remove(self, row: Partition, replicas: Replicas) -> int:
         """Return the replica to remove first when the replication factor is lowered.
 
         Out-of-sync replicas go first, then those on brokers that are down, then those in the most used rack.
@@ -91,7 +93,7 @@ def with_factor(
     for key, row in rows:
         replicas = row.replicas
         while len(replicas) > factor:
-            removed = brokers.worst(row, replicas)
+            removed = brokers.replica_to_remove(row, replicas)
             brokers.load[removed] -= 1
             replicas = tuple(broker for broker in replicas if broker != removed)
         while len(replicas) < factor:
@@ -151,7 +153,7 @@ def _too_few_brokers_message(stuck: Mapping[str, int], broker: int, remaining: i
 
 def _place_replica(brokers: Brokers, key: TopicPartition, replicas: Replicas, large: int = 0) -> int:
     """Choose a broker for a new replica and add it to that broker's load. Raises ConfigError if there is none."""
-    best = brokers.best(replicas, large)
+    best = brokers.best_target(replicas, large)
     if best is None:
         raise ConfigError(f"No broker is available for another replica of {key[0]}-{key[1]}.")
     brokers.load[best] += 1

@@ -53,7 +53,7 @@ async def look_at_moves(admin: AdminClient, timeout_s: float) -> tuple[Moving, .
     running = await running_moves(admin, timeout_s)
     if not running:
         return ()
-    topics = await admin.topics_named(sorted({topic for topic, _ in running}))
+    topics = await admin.describe_topics(sorted({topic for topic, _ in running}))
     leaders = {(name, p.index): p.leader for name, topic in topics.items() for p in topic.partitions}
     brokers = {broker for move in running.values() for broker in move.adding}
     brokers |= {leaders.get(key, -1) for key in running} - {-1}

@@ -15,7 +15,7 @@ async def replicas_now(
     admin: AdminClient, keys: Collection[TopicPartition]
 ) -> dict[TopicPartition, Replicas]:
     """Fetch the current replicas of the partitions. Raises RequestError if one does not exist."""
-    topics = await admin.topics_named(sorted({topic for topic, _ in keys}))
+    topics = await admin.describe_topics(sorted({topic for topic, _ in keys}))
     current = {(name, p.index): p.replicas for name, topic in topics.items() for p in topic.partitions}
     for key in keys:
         if key not in current:

@@ -161,7 +161,7 @@ async def alter(admin: AdminClient, owner: ConfigOwner, values: Values, timeout_
                 lambda link: alter_configs(link, {resource: steps}), timeout_s
             )
         if response[resource].code == ErrorCode.REQUEST_TIMED_OUT:  # Not a refusal: it may still be applied.
-            raise ProtocolError(response[resource].sentence)
+            raise ProtocolError(response[resource].reason)
         return response[resource]
 
     try:
@@ -174,7 +174,7 @@ async def alter(admin: AdminClient, owner: ConfigOwner, values: Values, timeout_
         if result.code:
             raise lost from None
     if result.code:
-        text = f"Cannot change the throttle on {owner.text}: {result.sentence}."
+        text = f"Cannot change the throttle on {owner.text}: {result.reason}."
         raise RequestError(result.code, result.code_name, text)
 
 

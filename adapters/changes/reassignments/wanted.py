@@ -18,6 +18,7 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.typed.fields import Field, OneOf, bytes_a_second, whole_number
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 ChosenPartitions = dict[str, tuple[int, ...]]
@@ -45,6 +46,7 @@ MOVE_FIELDS: Final = (
 )  # fmt: skip
 
 
+@method_aliases(chosen="plan_moves", drained="drained_broker", told="explicit_moves")
 @frozen
 class WantedMoves:
     """The user's choice of reassignment: a replication factor, a broker to drain, explicit assignments or a file."""
@@ -56,11 +58,11 @@ class WantedMoves:
     file: str | None = None
 
     @property
-    def drained(self) -> int | None:
+    def drained_broker(self) -> int | None:
         """Return the broker that will be emptied completely, or None if there is none or only some topics move."""
         return None if self.topics else self.from_broker
 
-    def told(self, note: Callable[[str], object]) -> Mapping[TopicPartition, Replicas] | None:
+    def explicit_moves(self, note: Callable[[str], object]) -> Mapping[TopicPartition, Replicas] | None:
         """Return the assignments that were typed or given in a file, limited to the selected topics.
 
         Returns None if ktui is to plan them. Raises ConfigError if they are invalid or miss a selected topic.
@@ -79,7 +81,7 @@ class WantedMoves:
             key: replicas for key, replicas in assignments.items() if not self.topics or key[0] in self.topics
         }
 
-    def chosen(self, snapshot: ClusterSnapshot, running: Running) -> Mapping[TopicPartition, Replicas]:
+    def plan_moves(self, snapshot: ClusterSnapshot, running: Running) -> Mapping[TopicPartition, Replicas]:
         """Compute the reassignments that change the replication factor or drain the broker."""
         if self.factor is not None:
             return moves_to_factor(snapshot, self.topics, self.factor, running)

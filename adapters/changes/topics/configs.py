@@ -20,6 +20,7 @@ from ktui.adapters.client.requests.topic_configs import describe_topic_configs_a
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.typed.duration_text import duration_text
 from ktui.adapters.typed.fields import Field, OneOf, each_line, whole_number
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 ALL_BROKERS: Final = ""
@@ -31,6 +32,7 @@ _SECRET_KEY_PATTERN: Final = re.compile(
 )
 
 
+@method_aliases(words="option_args")
 @frozen
 class ConfigOwner:
     """A resource that has configs: a topic, one broker, or the defaults for all brokers."""
@@ -78,7 +80,7 @@ class ConfigOwner:
         return f"{self.text} {'were' if is_all else 'was'}"
 
     @property
-    def words(self) -> tuple[str, ...]:
+    def option_args(self) -> tuple[str, ...]:
         """Return the options that select this resource, for both ktui and kafka-configs."""
         if self.kind is ResourceType.TOPIC:
             return ("--topic", self.name)

@@ -20,6 +20,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
 from ktui.adapters.typed.fields import Field, Now
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 MECHANISMS: Final = (SHA_256, SHA_512)
@@ -70,6 +71,7 @@ async def credentials_now(admin: AdminClient, user: str) -> Iterations:
     return next((entry.mechanisms for entry in users if entry.name == user), {})
 
 
+@method_aliases(after="expected_iterations", told="success_message")
 class CredentialsOperation(Operation[C]):
     """The base class for operations that change SCRAM credentials, with one request per mechanism."""
 
@@ -89,10 +91,13 @@ class CredentialsOperation(Operation[C]):
 
     def parameters(self, plan: Plan, change: C) -> Mapping[str, object]:
         """Return the iteration counts before and after the change for the audit log."""
-        return {"before": dict(change.before or {}), "after": dict(self.after(change, change.mechanisms))}
+        return {
+            "before": dict(change.before or {}),
+            "after": dict(self.expected_iterations(change, change.mechanisms)),
+        }
 
     @abstractmethod
-    def after(self, change: C, mechanisms: Collection[str]) -> Iterations:
+    def expected_iterations(self, change: C, mechanisms: Collection[str]) -> Iterations:
         """Return the iteration counts that the user will have for these mechanisms after the change."""
 
     @abstractmethod
@@ -100,7 +105,7 @@ class CredentialsOperation(Operation[C]):
         """Send the request for one mechanism and return its result."""
 
     @abstractmethod
-    def told(self, change: C, mechanisms: Collection[str]) -> str:
+    def success_message(self, change: C, mechanisms: Collection[str]) -> str:
         """Return the message that reports the change as done for these mechanisms."""
 
     async def recheck(self, admin: AdminClient, change: C) -> None:
@@ -110,13 +115,13 @@ class CredentialsOperation(Operation[C]):
         """
         if await credentials_now(admin, change.user) != change.before:
             text = (
-                f"{self.undone(change)}: the user's credentials have changed since the plan was made. Review them "
+                f"{self.not_done_text(change)}: the user's credentials have changed since the plan was made. Review them "
                 "and try again."
             )
             raise RequestError(0, "CHANGED_MEANWHILE", text)
 
     async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
-        context.sent(plan)
+        context.report_sent(plan)
         lost: dict[str, str] = {}
         failed: dict[str, AdapterError] = {}
         for name in change.mechanisms:
@@ -124,14 +129,14 @@ class CredentialsOperation(Operation[C]):
                 partial(self._send_for_mechanism, change=change, name=name), context.timeout_s
             )
             try:
-                result, reason = await context.answer(sending)
+                result, reason = await context.await_result(sending)
             except AdapterError as error:
                 failed[name] = error
                 continue
             if result is None:
                 lost[name] = reason or ""
             elif result.code:
-                failed[name] = refusal_error(result, self.undone(change), needs="Alter on Cluster")
+                failed[name] = refusal_error(result, self.not_done_text(change), needs="Alter on Cluster")
         sent = tuple(name for name in change.mechanisms if name not in failed)
         if not sent:
             raise next(iter(failed.values()))
@@ -139,7 +144,7 @@ class CredentialsOperation(Operation[C]):
         return Evidence(
             reason,
             await self._verify(context, change, sent, lost),
-            done=self.told(change, sent),
+            done=self.success_message(change, sent),
             unknown=self.unknown.format(change.user),
             is_whole=not failed,
             notes=tuple(f"{name}: {error}" for name, error in failed.items()),
@@ -155,7 +160,7 @@ class CredentialsOperation(Operation[C]):
         self, context: ApplyContext, change: C, sent: Collection[str], lost: Collection[str]
     ) -> bool:
         """Read the credentials back until they match the change, and return whether that proves it was applied."""
-        expected, before = self.after(change, sent), change.before or {}
+        expected, before = self.expected_iterations(change, sent), change.before or {}
         if any(expected.get(name) == before.get(name) for name in lost):
             return False  # The credentials look the same with and without the change.
 
@@ -163,4 +168,4 @@ class CredentialsOperation(Operation[C]):
             current = await credentials_now(context.admin, change.user)
             return {name: count for name, count in current.items() if name in sent}
 
-        return await context.sees(Proof(expected, read))
+        return await context.wait_for_proof(Proof(expected, read))

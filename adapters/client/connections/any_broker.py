@@ -20,12 +20,14 @@ from ktui.adapters.common.errors import (
     NobodyReached,
     NoResponseError,
 )
+from ktui.aliases import method_aliases
 
 STAGGER_S: Final = 0.2
 """How long an address may be silent before the next one is tried in parallel."""
 _KNOWN_BEFORE_BOOTSTRAP: Final = 2
 
 
+@method_aliases(leave="mark_failed")
 class PreferredEndpoints:
     """The preferred endpoint of each lane: the last one that responded, kept until it fails."""
 
@@ -63,7 +65,7 @@ class PreferredEndpoints:
         """Return the first other endpoint to connect, without making it the chosen one. Raises as `choose` does."""
         return await self._connect_first(lane, deadline, is_urgent=False, excluded=excluded)
 
-    def leave(self, lane: Lane, endpoint: Endpoint) -> None:
+    def mark_failed(self, lane: Lane, endpoint: Endpoint) -> None:
         """Record that an endpoint failed, so that the lane chooses another one next time."""
         endpoint.failed_at = time.monotonic()
         if self._chosen.get(lane) is endpoint:

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import Final
 
 from ktui.adapters.common.errors import ConnectFailed
+from ktui.aliases import method_aliases
 
 FIRST_S: Final = 0.1
 LONGEST_S: Final = 5.0
@@ -15,6 +16,7 @@ LONGEST_REFUSED_S: Final = 1.0
 _JITTER: Final = 0.2
 
 
+@method_aliases(failed="record_failure", holds="active_error")
 class Backoff:
     """An exponential reconnect backoff that doubles with each consecutive failure, with 20% jitter."""
 
@@ -26,11 +28,11 @@ class Backoff:
         self.error: ConnectFailed | None = None
         """The last failure, or None after a success."""
 
-    def holds(self) -> ConnectFailed | None:
+    def active_error(self) -> ConnectFailed | None:
         """Return the last failure if it is too early to try again, and otherwise None."""
         return self.error if self._clock() < self._until else None
 
-    def failed(self, error: ConnectFailed) -> None:
+    def record_failure(self, error: ConnectFailed) -> None:
         """Record a failed connection attempt and start the next, longer delay."""
         self.error = error
         delay = min(FIRST_S * 2**self._failures, _max_delay_s(error))

@@ -42,6 +42,7 @@ from ktui.adapters.common.errors import (
     ProtocolError,
 )
 from ktui.adapters.common.login_tries import Clock
+from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
     from ktui.adapters.client.connections.lean_aiokafka import AIOKafkaConnection
@@ -53,6 +54,7 @@ _STAGGER_S: Final = 1.0
 """How long an address may be silent before the next address of the same host name is tried in parallel."""
 
 
+@method_aliases(try_other_reading="allow_other_encoding")
 class ConnectionOpener:
     """A factory for authenticated connections to one cluster.
 
@@ -113,13 +115,13 @@ class ConnectionOpener:
 
     def retry_now(self) -> None:
         """Allow a connection immediately, even if the credentials or the tunnel were rejected."""
-        self.logins.wish()
-        self._controller_logins.wish()
-        self._rereading.wish()
+        self.logins.retry_now()
+        self._controller_logins.retry_now()
+        self._rereading.retry_now()
         if self.tokens is not None:
-            self.tokens.wish()
+            self.tokens.retry_now()
         if self.security.via is not None:
-            self.security.via.wish()
+            self.security.via.retry_now()
 
     @property
     def login_wait_s(self) -> float:
@@ -128,10 +130,10 @@ class ConnectionOpener:
         controller_wait_s = 0.0 if self.logins.is_proven else self._controller_logins.wait_s
         return max(self.logins.wait_s, controller_wait_s, 0.0 if via is None else via.login_wait_s)
 
-    def try_other_reading(self) -> None:
+    def allow_other_encoding(self) -> None:
         """Allow an immediate retry, so that `LoginReadings` can try the credentials in another encoding."""
-        self.logins.wish()
-        self._controller_logins.wish()
+        self.logins.retry_now()
+        self._controller_logins.retry_now()
 
     async def open(self, address: Address, *, timeout_s: float, is_broker: bool = True) -> Connection:
         """Connect, negotiate TLS and API versions, and authenticate. Raises ConnectFailed with the failed step."""
@@ -141,22 +143,22 @@ class ConnectionOpener:
         if not is_broker:
             self.logins.check_all()
         logins.check(address)
-        return await self._readings.accepted(partial(self._open, address, logins, timeout_s=timeout_s))
+        return await self._readings.authenticate(partial(self._open, address, logins, timeout_s=timeout_s))
 
     async def _reload_credentials(self, address: Address, timeout_s: float) -> None:
         """Reload the credentials from their file after a rejection. Raises ConnectFailed on timeout."""
         before = self.security
         try:
             async with asyncio.timeout(timeout_s):
-                renewed = await self._rereading.renewed(before)
+                renewed = await self._rereading.reload(before)
         except TimeoutError:
             reason = "authentication failed, and the credentials are still being reloaded"
             raise ConnectFailed(str(address), ConnectStep.SASL, reason) from None
         if renewed is not None and self.security is before:
             with suppress(ConfigError):
                 self._apply_security(renewed)
-                self.logins.forget()
-                self._controller_logins.forget()
+                self.logins.reset()
+                self._controller_logins.reset()
 
     async def _open(self, address: Address, logins: ClusterLogins, *, timeout_s: float) -> Connection:
         """Make one attempt to connect and authenticate with the current credentials. Raises ConnectFailed."""
@@ -169,7 +171,7 @@ class ConnectionOpener:
                 if self.security.protocol.has_sasl:
                     progress.step = ConnectStep.SASL
                     await self._authenticate(address, transport, logins)
-                transport.take_large_answers()
+                transport.allow_large_responses()
         except BaseException as error:
             if transport is not None:
                 transport.abort()
@@ -179,7 +181,7 @@ class ConnectionOpener:
                         f"cannot get a token from {self.tokens.where}: no response within {timeout_s:.3g} s"
                     )
                     raise ConnectFailed(str(address), ConnectStep.SASL, reason) from None
-                raise self.openings.silence(address, progress.step, timeout_s) from None
+                raise self.openings.timeout_error(address, progress.step, timeout_s) from None
             if isinstance(error, FOREIGN):
                 raise self._connect_error(address, error, progress.step, transport) from None
             raise
@@ -193,7 +195,7 @@ class ConnectionOpener:
         async def log_in() -> None:
             """Authenticate the transport, converting low-level errors to ConnectFailed."""
             try:
-                await transport.log_in()
+                await transport.authenticate()
             except FOREIGN as error:
                 raise self._connect_error(address, error, ConnectStep.SASL, transport) from None
 
@@ -201,7 +203,7 @@ class ConnectionOpener:
             """Return whether a password was sent that no broker has accepted yet."""
             return transport.is_password_sent and not self.logins.is_proven
 
-        await logins.tried(address, log_in, may_be_wrong=may_be_wrong)
+        await logins.authenticate(address, log_in, may_be_wrong=may_be_wrong)
 
     async def _connect_transport(
         self, address: Address, progress: DialProgress, timeout_s: float
@@ -220,13 +222,15 @@ class ConnectionOpener:
                 raise self._connect_error(address, error, ConnectStep.CONNECT, None) from None
             transport = Transport(address, self)
             try:
-                await transport.greet(sock, progress)
+                await transport.handshake(sock, progress)
             except BaseException:
                 transport.abort()
                 raise
             return transport
 
-        attempts = [partial(greet, opening) for opening in await self.openings.to(address, timeout_s)]
+        attempts = [
+            partial(greet, opening) for opening in await self.openings.attempts_for(address, timeout_s)
+        ]
         try:
             return await first_success(attempts, FOREIGN, stagger_s=_STAGGER_S, discard=Transport.abort)
         except ExceptionGroup as group:
@@ -240,7 +244,7 @@ class ConnectionOpener:
         cause = root_of(error)
         if step is ConnectStep.SASL and not isinstance(cause, ssl.SSLError):
             if self.tokens is not None:
-                self.tokens.forget()
+                self.tokens.invalidate()
             offered = transport.offered_mechanisms if transport is not None else ()
             reason = login_reason(cause, self.security, offered)
             if reason is not None:
@@ -251,6 +255,7 @@ class ConnectionOpener:
         return ConnectFailed(str(address), *reason_of(cause, step, self.security))
 
 
+@method_aliases(closed="wait_closed")
 class Connection:
     """An authenticated connection that serves one request at a time. It is a typed wrapper around `Transport`."""
 
@@ -302,6 +307,6 @@ class Connection:
         """Close now, without waiting for the peer."""
         self._transport.abort()
 
-    async def closed(self) -> None:
+    async def wait_closed(self) -> None:
         """Wait until the socket is closed. Call this after `abort`."""
-        await self._transport.closed()
+        await self._transport.wait_closed()

@@ -16,6 +16,7 @@ from time import monotonic
 from typing import Any, Final
 
 from ktui.adapters.client.connections.reasons import StrayBytes
+from ktui.aliases import method_aliases
 
 _LENGTH_BYTES: Final = 4
 """The size of a frame's length prefix."""
@@ -37,6 +38,7 @@ Packets take more space than their payload, and data that does not fit would nev
 """
 
 
+@method_aliases(after="take_bytes", memory_after="take_buffer", start="peek")
 class ResponseFrame:
     """One raw response frame, including its length prefix. Its content can be taken only once."""
 
@@ -48,18 +50,18 @@ class ResponseFrame:
         self.came_at = came_at
         """The `time.monotonic()` at which the first bytes arrived."""
 
-    def start(self, count: int) -> bytes:
+    def peek(self, count: int) -> bytes:
         """Return up to `count` bytes from the start of the frame's content, without consuming them."""
         return bytes(self._data[_LENGTH_BYTES : _LENGTH_BYTES + count])
 
-    def after(self, skipped: int) -> bytes:
+    def take_bytes(self, skipped: int) -> bytes:
         """Consume the frame, and return a copy of its content after the first `skipped` bytes."""
-        memory = self.memory_after(skipped)
+        memory = self.take_buffer(skipped)
         data = bytes(memory)
         give_back(memory)
         return data
 
-    def memory_after(self, skipped: int) -> bytearray:
+    def take_buffer(self, skipped: int) -> bytearray:
         """Consume the frame, and return its content after the first `skipped` bytes without copying.
 
         Pass the buffer to `give_back` once it is no longer used.

@@ -252,7 +252,7 @@ class LaneConnection:
             connection = await self._open(self._address, remaining_s)
         except ConnectFailed as error:
             if remaining_s >= _MIN_ATTEMPT_S:
-                self._back_off.failed(error)
+                self._back_off.record_failure(error)
             log.info("%s", error)
             raise
         log.debug("connected to %s", self._address)
@@ -267,7 +267,7 @@ class LaneConnection:
 
     def _check_backoff(self, *, is_urgent: bool) -> None:
         """Raise the last connection error if the address is in reconnect backoff, unless the request is urgent."""
-        if not is_urgent and (error := self._back_off.holds()) is not None:
+        if not is_urgent and (error := self._back_off.active_error()) is not None:
             raise error.with_traceback(None) from None
 
     def _close_if_idle(self) -> None:

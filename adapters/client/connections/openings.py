@@ -15,6 +15,7 @@ from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectFailed, ConnectStep, WayFailed
 from ktui.adapters.routes.route import HopFailed, Route
+from ktui.aliases import method_aliases
 
 _TUNNEL_TIMEOUT_SHARE: Final = 0.9
 """The tunnel's share of the connect timeout, so that a silent tunnel is reported before the time is up."""
@@ -23,6 +24,7 @@ Opening = Callable[[DialProgress], Awaitable[socket.socket]]
 """A function that returns a connected socket. Raises OSError or `WayFailed`."""
 
 
+@method_aliases(explained="explain_error", silence="timeout_error", to="attempts_for")
 class Openings:
     """A factory for sockets to one cluster, which applies its tunnel and address overrides."""
 
@@ -31,7 +33,7 @@ class Openings:
         self._places = security.places
         self._resolver = Resolver()
 
-    async def to(self, address: Address, timeout_s: float) -> list[Opening]:
+    async def attempts_for(self, address: Address, timeout_s: float) -> list[Opening]:
         """Return one or more alternative attempts to connect to the address.
 
         Raises OSError or UnicodeError if the host name is resolved locally and is unknown.
@@ -42,7 +44,7 @@ class Openings:
         resolved = await self._resolver.resolve(destination)
         return [partial(dial, resolved[first:] + resolved[:first]) for first in range(len(resolved))]
 
-    def silence(self, address: Address, step: ConnectStep, timeout_s: float) -> ConnectFailed:
+    def timeout_error(self, address: Address, step: ConnectStep, timeout_s: float) -> ConnectFailed:
         """Return the error for a connection attempt that timed out at this step."""
         reason = f"no response within {timeout_s:.3g} s"
         if step is ConnectStep.NAME:
@@ -51,11 +53,11 @@ class Openings:
             return WayFailed(str(address), f"no response through {self._via.label} within {timeout_s:.3g} s")
         return ConnectFailed(str(address), step, reason)
 
-    async def explained(self, address: Address, error: Exception) -> Exception:
+    async def explain_error(self, address: Address, error: Exception) -> Exception:
         """Return the error that ended a connection, or `HopFailed` if the tunnel knows more about the cause."""
         if self._via is None:
             return error
-        explain = partial(self._via.explained, place_of(address, self._places), error)
+        explain = partial(self._via.explain_error, place_of(address, self._places), error)
         return await daemon_thread.start(explain, f"diagnose disconnect from {address}")
 
 

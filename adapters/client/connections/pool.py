@@ -242,7 +242,7 @@ class BrokerPool:
         open_ = [connection for endpoint in self._endpoints.values() for connection in endpoint.close()]
         for connection in list(self._opened):
             connection.abort()
-        waiting = [*self._dials, *(asyncio.ensure_future(connection.closed()) for connection in open_)]
+        waiting = [*self._dials, *(asyncio.ensure_future(connection.wait_closed()) for connection in open_)]
         if waiting:
             _, late = await asyncio.wait(waiting, timeout=_CLOSE_TIMEOUT_S)
             for task in late:
@@ -285,7 +285,7 @@ class BrokerPool:
         endpoint = self._endpoints.pop(address, None)
         if endpoint is not None:
             for lane in Lane:
-                self.choice.leave(lane, endpoint)
+                self.choice.mark_failed(lane, endpoint)
             endpoint.close()
 
     async def _open(self, address: Address, timeout_s: float) -> Connection:
@@ -428,7 +428,7 @@ class AnyLink:
         except NotSupported as error:
             raise NoResponseError(str(error)) from None  # the version was negotiated with another broker
         except (ConnectFailed, NoResponseError):
-            self._choice.leave(self._lane, endpoint)
+            self._choice.mark_failed(self._lane, endpoint)
             raise
 
     async def _send_with_failover(self, deadline: float, send: Callable[[Endpoint], Awaitable[T]]) -> T:
@@ -437,10 +437,10 @@ class AnyLink:
         try:
             return await send(endpoint)
         except NoResponseError:
-            self._choice.leave(self._lane, endpoint)
+            self._choice.mark_failed(self._lane, endpoint)
             raise
         except ConnectFailed:
-            self._choice.leave(self._lane, endpoint)
+            self._choice.mark_failed(self._lane, endpoint)
         endpoint = await self._choice.choose(self._lane, deadline, is_urgent=self._is_urgent)
         try:
             return await send(endpoint)
@@ -448,7 +448,7 @@ class AnyLink:
             # The version was negotiated with the previous broker. During an upgrade, this one may not support it.
             raise NoResponseError(str(error)) from None
         except (ConnectFailed, NoResponseError):
-            self._choice.leave(self._lane, endpoint)
+            self._choice.mark_failed(self._lane, endpoint)
             raise
 
 

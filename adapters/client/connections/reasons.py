@@ -187,7 +187,7 @@ def _describe_close_after_handshake(security: Security) -> str:
 def _certificate_validity_problem(security: Security) -> str | None:
     """Return text such as `expired on …` if the client certificate is expired or not valid yet, or else None."""
     validity, now = lifetime_of_identity(security.tls), time.time()
-    return None if validity is None or validity.is_good(now) else validity.sentence(now)
+    return None if validity is None or validity.is_good(now) else validity.describe(now)
 
 
 def _describe_early_close(step: ConnectStep, security: Security) -> str:

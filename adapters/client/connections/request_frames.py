@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.common.errors import ProtocolError
+from ktui.aliases import method_aliases
 
 API_VERSIONS: Final = 18
 
@@ -21,6 +22,7 @@ class ResponseHeader(NamedTuple):
     """The size of the header in bytes."""
 
 
+@method_aliases(header_of="parse_response_header")
 class RawRequest:
     """A request whose body is already encoded, with the methods that aiokafka's `send` calls.
 
@@ -56,7 +58,7 @@ class RawRequest:
     def encode(self) -> bytes:
         return self.body
 
-    def header_of(self, start: bytes) -> ResponseHeader:
+    def parse_response_header(self, start: bytes) -> ResponseHeader:
         """Parse the header from the first bytes of the response. Raises ValueError or struct.error if malformed."""
         buffer = BytesIO(start)
         (correlation_id,) = struct.unpack(">i", buffer.read(4))

@@ -32,6 +32,7 @@ from ktui.adapters.client.connections.request_frames import API_VERSIONS, RawReq
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectStep, ProtocolError
 from ktui.adapters.common.secret import Secret
+from ktui.aliases import method_aliases
 
 LARGEST_RESPONSE: Final = 256 << 20
 """The maximum size of a response. Metadata for a million partitions is about 45 MB."""
@@ -74,6 +75,9 @@ class ClusterAccess(Protocol):
     """The addresses that have responded to more than ApiVersions, which proves the settings right for them."""
 
 
+@method_aliases(
+    closed="wait_closed", greet="handshake", log_in="authenticate", take_large_answers="allow_large_responses"
+)
 class Transport(AIOKafkaConnection):  # type: ignore[misc]
     """An aiokafka connection that takes an already connected socket and reads with a `FrameReader`."""
 
@@ -91,7 +95,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self._connector = connector
         self.waits_for_token = False
         self.is_password_sent = False
-        self._explained = partial(connector.openings.explained, address)
+        self._explained = partial(connector.openings.explain_error, address)
         self._ended_by: BaseException | None = None
         self._max_response_bytes = _MAX_HANDSHAKE_BYTES
         self._response_count = 0
@@ -103,7 +107,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self.certificate: Lifetime | None = None
         """The validity period of the node's certificate, or None without TLS."""
 
-    async def greet(self, sock: socket.socket, progress: DialProgress) -> None:
+    async def handshake(self, sock: socket.socket, progress: DialProgress) -> None:
         """Take ownership of a connected socket, and perform the TLS handshake and the ApiVersions request."""
         self._closed_fut = self._loop.create_future()
         reader = asyncio.StreamReader(loop=self._loop)
@@ -130,7 +134,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         progress.step = ConnectStep.PROTOCOL
         await self._do_version_lookup()
 
-    async def log_in(self) -> None:
+    async def authenticate(self) -> None:
         """Authenticate with SASL, using the current credentials, which may have changed since connecting."""
         login = self._connector.security.login
         assert login is not None
@@ -146,7 +150,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             self._sasl_oauth_token_provider = _StaticTokenProvider(token, self._connector.tokens.extensions)
         await self._do_sasl_handshake()
 
-    def take_large_answers(self) -> None:
+    def allow_large_responses(self) -> None:
         """Raise the response size limit, now that the peer is known."""
         self._max_response_bytes = LARGEST_RESPONSE
 
@@ -197,7 +201,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             self._writer.transport.abort()
         self.close()
 
-    async def closed(self) -> None:
+    async def wait_closed(self) -> None:
         """Wait until the socket is closed."""
         if self._closed_fut is not None:
             await self._closed_fut
@@ -218,14 +222,14 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         """Complete the oldest pending request with this frame. Raises ProtocolError if the correlation IDs differ."""
         correlation_id, request, future = self._requests[0]
         if not isinstance(request, RawRequest):
-            self._handle_frame(frame.after(0))
+            self._handle_frame(frame.take_bytes(0))
             return
-        header = request.header_of(frame.start(_MAX_HEADER_BYTES))
+        header = request.parse_response_header(frame.peek(_MAX_HEADER_BYTES))
         if header.correlation_id != correlation_id:
             raise ProtocolError("the response does not match the request")
         self._requests.popleft()
         if not future.done():
-            after = frame.memory_after if request.takes_memory else frame.after
+            after = frame.take_buffer if request.takes_memory else frame.take_bytes
             future.set_result(after(header.length))
 
     @staticmethod

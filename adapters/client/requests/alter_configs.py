@@ -50,7 +50,7 @@ async def alter_configs(
     }
     response = await exchange(link, ApiKey.INCREMENTAL_ALTER_CONFIGS, request)
     results = {
-        (ResourceType(entry.resource_type), entry.resource_name): ChangeResult.by(entry)
+        (ResourceType(entry.resource_type), entry.resource_name): ChangeResult.from_entry(entry)
         for entry in response.responses
     }
     missing = [name for kind, name in resources if (kind, name) not in results]

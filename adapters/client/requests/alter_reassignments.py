@@ -34,7 +34,7 @@ async def alter_reassignments(
     response = await exchange(link, ApiKey.ALTER_PARTITION_REASSIGNMENTS, request)
     check(response.error_code, response.error_message, needs="Alter on Cluster")
     return {
-        (entry.name, part.partition_index): ChangeResult.by(part)
+        (entry.name, part.partition_index): ChangeResult.from_entry(part)
         for entry in response.responses
         for part in entry.partitions
     }

@@ -5,9 +5,11 @@ from __future__ import annotations
 from typing import Any
 
 from ktui.adapters.client.protocol.error_codes import name_of, sentence_of
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 
+@method_aliases(by="from_entry", sentence="reason")
 @frozen
 class ChangeResult:
     """The server's result for one item of a change request. Code 0 means success."""
@@ -24,7 +26,7 @@ class ChangeResult:
     replication_factor: int | None = None
 
     @staticmethod
-    def by(answered: Any, whole: Any = None) -> ChangeResult:
+    def from_entry(answered: Any, whole: Any = None) -> ChangeResult:
         """Build a result from the response entry `answered`. `whole` is the full response, which has the
         throttle time.
         """
@@ -37,7 +39,7 @@ class ChangeResult:
         return name_of(self.code)
 
     @property
-    def sentence(self) -> str:
+    def reason(self) -> str:
         """The server's error message, or else a description of the code, without a full stop."""
         text = " ".join((self.message or "").split()).rstrip(".")
         return text or sentence_of(self.code)

@@ -30,5 +30,5 @@ async def create_partitions(
     response = await exchange(link, ApiKey.CREATE_PARTITIONS, request)
     for result in response.results:
         if result.name == topic:
-            return ChangeResult.by(result, response)
+            return ChangeResult.from_entry(result, response)
     raise ProtocolError(f"CreatePartitions: the response does not include topic {topic}")

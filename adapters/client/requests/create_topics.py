@@ -69,7 +69,7 @@ def _parse_result(entry: Any, response: Any, *, validate_only: bool) -> ChangeRe
     partitions = getattr(entry, "num_partitions", -1)
     factor = getattr(entry, "replication_factor", -1)
     return replace(
-        ChangeResult.by(entry, response),
+        ChangeResult.from_entry(entry, response),
         # For a dry run, KRaft controllers generate an ID that is never used.
         topic_id=None if validate_only else id_of(getattr(entry, "topic_id", None)),
         partitions=partitions if partitions >= 0 else None,

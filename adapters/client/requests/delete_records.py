@@ -37,7 +37,7 @@ async def delete_records(
     response = await exchange(link, ApiKey.DELETE_RECORDS, request)
     return {
         part.partition_index: DeletedRecords(
-            ChangeResult.by(part), part.low_watermark if part.low_watermark >= 0 else None
+            ChangeResult.from_entry(part), part.low_watermark if part.low_watermark >= 0 else None
         )
         for entry in response.topics
         for part in entry.partitions

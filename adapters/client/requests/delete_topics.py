@@ -50,5 +50,5 @@ def _find_result(topic: OldTopic, response: Any) -> ChangeResult:
     """Return the topic's result from the response. Raises ProtocolError if it is missing."""
     for entry in response.responses:
         if id_of(getattr(entry, "topic_id", None)) == topic.id if topic.id else entry.name == topic.name:
-            return ChangeResult.by(entry, response)
+            return ChangeResult.from_entry(entry, response)
     raise ProtocolError(f"DeleteTopics: the response does not include topic {topic.name}")

@@ -109,7 +109,7 @@ async def _describe_controllers(link: Link) -> Any:
 async def _describe_with_metadata(link: Link, *, include_operations: bool) -> ClusterDescription:
     """Describe the cluster with a Metadata request, for brokers that lack DescribeCluster."""
     raw = await fetch_metadata(link, [], include_operations=include_operations)
-    header = (await in_steps(MetadataDecoder().named(raw))).header
+    header = (await in_steps(MetadataDecoder().decode_named(raw))).header
     brokers = tuple(DescribedBroker(b.id, b.host, b.port, b.rack) for b in header.brokers)
     return ClusterDescription(
         header.cluster_id, brokers, tells_fenced=False, operations=header.cluster_operations

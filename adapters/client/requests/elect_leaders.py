@@ -31,7 +31,7 @@ async def elect_preferred(
     response = await exchange(link, ApiKey.ELECT_LEADERS, request)
     check(getattr(response, "error_code", 0), needs="Alter on Cluster")
     results = {
-        (entry.topic, part.partition_id): ChangeResult.by(part)
+        (entry.topic, part.partition_id): ChangeResult.from_entry(part)
         for entry in response.replica_election_results
         for part in entry.partition_result
     }

@@ -48,7 +48,7 @@ async def uncreatable_topics(
     if not reasons:
         return {}
     # Old brokers create any internal topic that a Metadata request names, so name only those for which that fails.
-    response = await in_steps(MetadataDecoder().named(await fetch_metadata(link, list(reasons))))
+    response = await in_steps(MetadataDecoder().decode_named(await fetch_metadata(link, list(reasons))))
     return {topic: reason for topic, reason in reasons.items() if response.topic_errors.get(topic) in _ABSENT}
 
 

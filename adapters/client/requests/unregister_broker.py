@@ -9,4 +9,4 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 
 async def unregister_broker(link: Link, broker_id: int) -> ChangeResult:
     """Unregister a broker. Raises NotSupported in ZooKeeper mode."""
-    return ChangeResult.by(await exchange(link, ApiKey.UNREGISTER_BROKER, {"broker_id": broker_id}))
+    return ChangeResult.from_entry(await exchange(link, ApiKey.UNREGISTER_BROKER, {"broker_id": broker_id}))

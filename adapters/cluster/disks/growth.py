@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from ktui.adapters.cluster.model import DirectoryUse
+from ktui.aliases import method_aliases
 
 SOON_S: Final = 86_400.0
 """The forecast horizon. A disk that fills up later than this is not reported."""
@@ -21,6 +22,7 @@ Looks = deque[tuple[float, int]]
 """The samples of one directory, as pairs of timestamp and free bytes."""
 
 
+@method_aliases(judged="forecast")
 @dataclass(slots=True)
 class DiskGrowth:
     """A history of the free space in each log directory, used to predict when it will be full."""
@@ -28,7 +30,7 @@ class DiskGrowth:
     _samples: dict[int, dict[str, Looks]] = field(default_factory=dict)
     """The samples by broker and path, about a dozen for each at most."""
 
-    def judged(self, broker: int, told: Sequence[DirectoryUse], at: float) -> tuple[DirectoryUse, ...]:
+    def forecast(self, broker: int, told: Sequence[DirectoryUse], at: float) -> tuple[DirectoryUse, ...]:
         """Record a broker's free space, and return its directories with `full_in_s` estimated.
 
         A reported estimate is kept until there is enough history.

@@ -30,7 +30,7 @@ def one_copy(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Iterat
     if len(snapshot.brokers) < 2:
         return
     found = [with_one_copy(chunk) for chunk in snapshot.topics.chunks]
-    if limits.chooses_among(Kind.ONE_COPY):
+    if limits.ignores_selectively(Kind.ONE_COPY):
         found = [_drop_ignored_topics(names, limits) for names in found]
     for name in islice(chain.from_iterable(found), MOST_TOPICS):
         topic = snapshot.topics.get(name)

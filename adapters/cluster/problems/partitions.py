@@ -37,7 +37,7 @@ def unexplained(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Ite
     }
     if not remaining:
         return
-    failed_dirs, has_selective_ignores = failed_directories(snapshot), limits.chooses_among(*_ACTIONS)
+    failed_dirs, has_selective_ignores = failed_directories(snapshot), limits.ignores_selectively(*_ACTIONS)
     reported: Counter[Lack] = Counter()
     rows = 0
     for topic, affected in _affected_topics(snapshot, is_unexplained):

@@ -27,6 +27,7 @@ from ktui.adapters.groups.causes.facts import OpenTransaction, PartFacts
 from ktui.adapters.groups.causes.unread_records import Next, read_next, read_next_since
 from ktui.adapters.transactions.diagnosis import PartitionProducer, diagnose
 from ktui.adapters.transactions.verdict import TransactionStatus
+from ktui.aliases import method_aliases
 
 MOST: Final = 20
 """The maximum number of partitions that are inspected in detail."""
@@ -65,6 +66,7 @@ class _BlockingTransaction(NamedTuple):
     """The time of the verdict, which can change while the last stable offset stays the same."""
 
 
+@method_aliases(look="inspect")
 class PartitionInspector:
     """An inspector of a group's most lagging partitions that requests only what changed since the last poll."""
 
@@ -84,7 +86,7 @@ class PartitionInspector:
         self._started_at: float | None = None
         self._first_since_start: dict[TopicPartition, tuple[float, Next]] = {}
 
-    async def look(
+    async def inspect(
         self, snapshot: ClusterSnapshot, parts: Sequence[PartFacts], held_from: float | None
     ) -> tuple[list[PartFacts], Mapping[str, str]]:
         """Return the partitions with details added to the most lagging ones, and the reasons for any failed reads.

@@ -14,6 +14,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.groups.model import CLOCK_SKEW_S, EMPTY_STATES, NEAR_START, Member
 from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionVerdict
+from ktui.aliases import method_aliases
 
 HABIT: Final = 20
 """The number of recent commits from which a group's commit pattern is derived."""
@@ -88,6 +89,7 @@ class BrokerTrouble(NamedTuple):
     """The partition that cannot be read, or None if the group's coordinator has failed."""
 
 
+@method_aliases(patience_s="stall_timeout_s", stands_since="stalled_since")
 @dataclass(frozen=True, eq=False)
 class PartFacts:
     """The offsets, commit history and next record of one partition that a group has committed or is assigned.
@@ -176,7 +178,7 @@ class PartFacts:
         )
 
     @property
-    def patience_s(self) -> float:
+    def stall_timeout_s(self) -> float:
         """Return how long the partition may stall before that is significant.
 
         Its member may need this long for a batch, or may have died without being detected yet.
@@ -199,7 +201,7 @@ class PartFacts:
         """Return when the committed offset last changed, or the start of observation if it never did."""
         return self.moves[-1].at if self.moves else self.seen_from
 
-    def stands_since(self, now: float) -> float | None:
+    def stalled_since(self, now: float) -> float | None:
         """Return the time since which a readable record has been waiting without a commit, or None if there is none."""
         if self.unread is None or not self.lag:
             return None

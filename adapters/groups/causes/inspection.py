@@ -33,6 +33,7 @@ from ktui.adapters.groups.past.model import GroupPast
 from ktui.adapters.groups.past.partition_of import OFFSETS, partition_of
 from ktui.adapters.groups.reading import GroupTold, read_groups
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
+from ktui.aliases import method_aliases
 
 T = TypeVar("T")
 
@@ -60,6 +61,7 @@ class _PollState:
     is_awaited: bool = False
 
 
+@method_aliases(look="poll")
 class Inspection:
     """An ongoing inspection that collects facts about one group. `snapshot` returns the latest cluster metadata."""
 
@@ -84,7 +86,7 @@ class Inspection:
         """
         self._inspector = PartitionInspector(pool, timeout_s=timeout_s)
 
-    async def look(self) -> GroupFacts:
+    async def poll(self) -> GroupFacts:
         """Poll the group and return its facts. Raises AdapterError if it does not exist or no broker lists it."""
         state = _PollState(time.time(), self._snapshot())
         if self._listed is None or state.now - self._polled_at > UNSEEN_S:
@@ -106,7 +108,7 @@ class Inspection:
         await self._query_leaders(state, keys)
         await self._recheck_lost_offsets(state, group, report)
         parts: Sequence[PartFacts] = await in_steps(self._build_all_partition_facts(state, report, keys))
-        parts, unknown = await self._inspector.look(state.snapshot, parts, self._members.changed_at)
+        parts, unknown = await self._inspector.inspect(state.snapshot, parts, self._members.changed_at)
         description, self._polled_at = report.seen, time.time()
         return GroupFacts(
             self.group,
@@ -132,12 +134,12 @@ class Inspection:
 
         `waits` is called once if more than one poll is needed. Raises AdapterError.
         """
-        facts = await self.look()
+        facts = await self.poll()
         if is_unsettled(facts) and longest_s:
             waits()
         while is_unsettled(facts) and facts.watched_s < longest_s:
             await asyncio.sleep(PERIOD_S)
-            facts = await self.look()
+            facts = await self.poll()
         return facts
 
     # The coordinator

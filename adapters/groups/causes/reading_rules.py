@@ -17,6 +17,7 @@ from ktui.adapters.groups.causes.finding import FallsBehind, Finding, LagCause
 from ktui.adapters.groups.causes.pace import BEHIND_S, Pace, behind_s, falling_behind, written_per_s
 from ktui.adapters.groups.causes.restless import restless
 from ktui.adapters.groups.causes.standing import held_together, is_left, stuck
+from ktui.aliases import method_aliases
 
 _HOT_RATE_FACTOR: Final = 3.0
 """A hot partition receives at least this multiple of the other partitions' average produce rate."""
@@ -34,13 +35,14 @@ class TopicPace(NamedTuple):
     lag: int
 
 
+@method_aliases(late="lagging_partitions")
 class Slow(NamedTuple):
     """A member that is falling behind, with those of its partitions that receive writes."""
 
     parts: Sequence[PartFacts]
     pace: Pace
 
-    def late(self, now: float) -> list[PartFacts]:
+    def lagging_partitions(self, now: float) -> list[PartFacts]:
         """Return the member's partitions with a time lag of at least `BEHIND_S`."""
         return [part for part in self.parts if behind_s(part, now) >= BEHIND_S]
 
@@ -48,7 +50,7 @@ class Slow(NamedTuple):
 def falls_behind(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each hot partition, and one for all the members that lag on most of their partitions."""
     for member in _slow_members(facts):
-        for part in member.late(facts.now):
+        for part in member.lagging_partitions(facts.now):
             if _is_hot(facts, part):
                 yield _hot_partition_finding(facts, part, member.pace)
     if behind := _uniformly_slow_members(facts):
@@ -96,7 +98,7 @@ def _uniformly_slow_members(facts: GroupFacts) -> list[Slow]:
     return [
         member
         for member in _slow_members(facts)
-        if 2 * len(lagging := member.late(facts.now)) > len(member.parts)
+        if 2 * len(lagging := member.lagging_partitions(facts.now)) > len(member.parts)
         and not any(_is_hot(facts, part) for part in lagging)
     ]
 
@@ -158,7 +160,7 @@ def _slow_members_finding(facts: GroupFacts, behind: Sequence[Slow], cause: LagC
     needed = None
     if cause is LagCause.TOO_FEW_MEMBERS and read > 0:
         needed = min(partitions, max(members + 1, math.ceil(members * written / read)))
-    lagging = [part.key for member in behind for part in member.late(facts.now)]
+    lagging = [part.key for member in behind for part in member.lagging_partitions(facts.now)]
     topics = {topic for topic, _ in lagging}
     starts = [member.pace.since for member in behind]
     known = [since for since in starts if since is not None]

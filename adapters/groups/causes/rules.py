@@ -110,8 +110,8 @@ def members_come_and_go(facts: GroupFacts) -> Iterator[Finding]:
     possible cause.
     """
     for identity, times in restless(facts.rosters, facts.now).items():
-        unread = [part for part in facts.parts if part.stands_since(facts.now) is not None]
-        stalled = [part for part in unread if (part.stands_since(facts.now) or 0) <= times[0]]
+        unread = [part for part in facts.parts if part.stalled_since(facts.now) is not None]
+        stalled = [part for part in unread if (part.stalled_since(facts.now) or 0) <= times[0]]
         evidence = Left(identity, len(times), facts.now - times[0], len(unread) == len(stalled) == 1)
         finding = Finding(LagCause.MEMBERS_COME_AND_GO, evidence, since=times[0])
         if evidence.is_at_one_record:
@@ -139,7 +139,7 @@ def no_members(facts: GroupFacts) -> Iterator[Finding]:
 
     Consumers that assign partitions manually are not members, and count as present as long as they commit.
     """
-    unread = [part for part in facts.parts if part.stands_since(facts.now) is not None]
+    unread = [part for part in facts.parts if part.stalled_since(facts.now) is not None]
     is_flapping = restless(facts.rosters, facts.now) or may_be_restless(facts.rosters, facts.now)
     if not facts.is_empty or not unread or is_flapping:
         return
@@ -190,7 +190,7 @@ def stuck_record(facts: GroupFacts) -> Iterator[Finding]:
             part.index,
             None if part.may_have_begun_before else part.unread.offset,
             None if part.may_have_begun_before else part.unread.key,
-            since=part.stands_since(facts.now),
+            since=part.stalled_since(facts.now),
         )
 
 

@@ -28,13 +28,13 @@ def stands_still(part: PartFacts, now: float) -> bool:
 
 def is_left(part: PartFacts, now: float) -> bool:
     """Return whether the partition has exceeded its stall timeout, going by commit times alone."""
-    since = part.stands_since(now)
-    return since is not None and now - since >= part.patience_s
+    since = part.stalled_since(now)
+    return since is not None and now - since >= part.stall_timeout_s
 
 
 def has_paused(part: PartFacts, now: float) -> bool:
     """Return whether the partition has gone without a commit for longer than usual, which is not yet a stall."""
-    since = part.moved_at if part.is_dated_ahead(now) else part.stands_since(now)
+    since = part.moved_at if part.is_dated_ahead(now) else part.stalled_since(now)
     return since is not None and now - since > _long_pause_s(part)
 
 
@@ -53,7 +53,7 @@ def reads_alone(facts: GroupFacts) -> bool:
     """Return whether a consumer commits for the group without joining it, and so assigns partitions manually."""
     gone_at = left_at(facts)
     read_at = max(
-        (part.moved_at for part in facts.parts if part.moves and part.stands_since(facts.now) is not None),
+        (part.moved_at for part in facts.parts if part.moves and part.stalled_since(facts.now) is not None),
         default=None,
     )
     return facts.commits_without_members or (
@@ -152,5 +152,5 @@ def _advanced_since_stall(
     parts: Sequence[PartFacts], stalled: Sequence[PartFacts], now: float
 ) -> list[PartFacts]:
     """Return the member's other partitions that were committed after the stalled ones stopped."""
-    since, excluded = max(part.stands_since(now) or now for part in stalled), set(stalled)
+    since, excluded = max(part.stalled_since(now) or now for part in stalled), set(stalled)
     return [part for part in parts if part.moves and part.moved_at > since and part not in excluded]

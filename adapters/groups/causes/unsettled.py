@@ -80,7 +80,7 @@ def _may_be_stalled(facts: GroupFacts, parts: Sequence[PartFacts]) -> bool:
     paused = [
         part
         for part in parts
-        if part.stands_since(now) is not None
+        if part.stalled_since(now) is not None
         and not stands_still(part, now)
         and (has_paused(part, now) or not part.moves)
     ]

@@ -53,7 +53,7 @@ def fold(
         if key is not None:
             value = None if record.value is None else read_value(key.kind, record.value)
             is_whole = record.offset >= whole_offset
-            builder.take(key.number, key.fields, value, record.at_ms, is_whole=is_whole)
+            builder.apply_record(key.number, key.fields, value, record.at_ms, is_whole=is_whole)
         if pace.is_over():
             yield
             pace.restart()
@@ -70,7 +70,7 @@ class _GenerationBuilder:
         self.generations: list[Generation] = []
         self.is_share = False
 
-    def take(
+    def apply_record(
         self,
         number: int,
         key: Mapping[str, Any],

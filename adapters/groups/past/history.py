@@ -23,6 +23,7 @@ from ktui.adapters.groups.past.log_reading import read_past
 from ktui.adapters.groups.past.model import GroupPast
 from ktui.adapters.groups.past.past_ends import PastEnds
 from ktui.adapters.groups.unread import read_first_records
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 MOST_POINTS: Final = 60
@@ -105,7 +106,7 @@ async def history_of(
         return GroupHistory(past, since_ms)
     first = max(since_ms, min(commits[0].at_ms for commits in past.commits.values()))
     lags = _LagCalculator(past, PastEnds(pool, topics, past.commits), NextRecords(pool, topics), grace_ms)
-    points = await lags.of(_sample_times(first, past))
+    points = await lags.points_at(_sample_times(first, past))
     lags.most_asked = lags.ends.asked + MOST_SEARCHED
     behind = await _find_lag_periods(lags, points)
     newest, doubts = await _check_newest(lags, past, points[-1])
@@ -130,7 +131,7 @@ async def _check_newest(lags: _LagCalculator, past: GroupPast, point: LagPoint) 
     last = {key: end for key in committed if (end := ends.last(key)) is not None}
     # A lookup by time stops at the first record that is dated in the future, and hides all that follow it.
     future_ms = max(past.read_at, round(1000 * time.time())) + round(1000 * CLOCK_SKEW_S)
-    await ends.ask([future_ms], {key for key in last if ends.at(point.at_ms).get(key, -1) < last[key]})
+    await ends.fetch([future_ms], {key for key in last if ends.at(point.at_ms).get(key, -1) < last[key]})
     ahead = {key for key, end in ends.at(future_ms).items() if end < last[key]}
     real = {key: max(0, last[key] - max(committed[key], ends.first(key))) for key in ahead}
     recent_ms = min(lags.grace_ms, round(1000 * LATE_S))
@@ -155,8 +156,8 @@ async def behind_since(pool: BrokerPool, topics: TopicMap, past: GroupPast) -> f
     if past.whole_from is None or not past.commits:
         return None
     lags = _LagCalculator(past, PastEnds(pool, topics, past.commits), NextRecords(pool, topics), GRACE_MS)
-    await lags.of([past.read_at])
-    lagging, lags.most_asked = lags.late_at(past.read_at), MOST_SEARCHED
+    await lags.points_at([past.read_at])
+    lagging, lags.most_asked = lags.lagging_at(past.read_at), MOST_SEARCHED
     first = max((past.whole_from, *(past.commits[key][0].at_ms for key in lagging)))
     after, step = past.read_at, _FIRST_STEP_MS
     while lagging and after > first and lags.ends.asked < lags.most_asked:
@@ -208,21 +209,21 @@ class _LagCalculator:
         self._next_records = next_records
         self.most_asked = 0
 
-    async def of(self, timestamps: Sequence[int]) -> tuple[LagPoint, ...]:
+    async def points_at(self, timestamps: Sequence[int]) -> tuple[LagPoint, ...]:
         """Fetch the offsets needed for these times, and return the lag at each."""
-        await self.ends.ask([at - early for at in timestamps for early in (0, self.grace_ms)])
+        await self.ends.fetch([at - early for at in timestamps for early in (0, self.grace_ms)])
         positions: list[PartitionOffset] = []
         for at_ms in timestamps:
             positions += _marker_candidates(self._positions_at(at_ms), self.ends.at(at_ms))
             await asyncio.sleep(0)
-        await self._next_records.ask(positions)
+        await self._next_records.fetch(positions)
         points = []
         for at_ms in timestamps:
             points.append(self._build_point(at_ms))
             await asyncio.sleep(0)
         return tuple(points)
 
-    def late_at(self, at_ms: int) -> Collection[TopicPartition]:
+    def lagging_at(self, at_ms: int) -> Collection[TopicPartition]:
         """Return the partitions that were behind at a time for which the offsets have already been fetched."""
         before = self.ends.at(at_ms - self.grace_ms)
         return {
@@ -242,11 +243,11 @@ class _LagCalculator:
         given time.
         """
         early = at_ms - (self.grace_ms if grace_ms is None else grace_ms)
-        await self.ends.ask([early], keys)
+        await self.ends.fetch([early], keys)
         before = self.ends.at(early)
         known = {key: self._committed_at(key, at_ms) for key in before.keys() & keys}
         positions = {key: offset for key, offset in known.items() if offset is not None}
-        await self._next_records.ask(_marker_candidates(positions, before))
+        await self._next_records.fetch(_marker_candidates(positions, before))
         return any(
             self._next_records.after(PartitionOffset(*key, offset)) < before[key]
             for key, offset in positions.items()
@@ -308,11 +309,11 @@ async def _find_lag_periods(lags: _LagCalculator, points: Sequence[LagPoint]) ->
         began = ended = None
         is_seen = False
         if first:
-            lagging = lags.late_at(points[first].at_ms)
+            lagging = lags.lagging_at(points[first].at_ms)
             is_seen = lags.has_committed(points[first - 1].at_ms, lagging)
             began = await _find_transition(lags, lagging, points[first - 1].at_ms, points[first].at_ms, steps)
         if last + 1 < len(points):
-            lagging = lags.late_at(points[last].at_ms)
+            lagging = lags.lagging_at(points[last].at_ms)
             ended = await _find_transition(lags, lagging, points[last].at_ms, points[last + 1].at_ms, steps)
         peak = max(points[first : last + 1], key=lambda point: point.lag or 0)
         periods.append(
@@ -354,6 +355,7 @@ async def _find_transition(
 
 
 # A transaction marker occupies an offset but is not lag, so the next real record is looked up.
+@method_aliases(ask="fetch")
 class NextRecords:
     """A cache of the offset of the first real record at or after given positions.
 
@@ -365,7 +367,7 @@ class NextRecords:
         self._topics = topics
         self._found: dict[PartitionOffset, int | None] = {}
 
-    async def ask(self, places: Iterable[PartitionOffset]) -> None:
+    async def fetch(self, places: Iterable[PartitionOffset]) -> None:
         """Fetch and cache the first record at or after each new position, up to a total limit."""
         new = sorted({*places} - self._found.keys())[: _MAX_RECORD_LOOKUPS - len(self._found)]
         self._found |= dict.fromkeys(new)

@@ -12,6 +12,7 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.aliases import method_aliases
 
 T = TypeVar("T")
 _RESPONSE_TIMEOUT_S: Final = 5.0
@@ -19,6 +20,7 @@ _NO_LATER_RECORD: Final = -1
 """The offset that ListOffsets returns if no record is at or after the timestamp."""
 
 
+@method_aliases(ask="fetch")
 class PastEnds:
     """A cache of the end offsets that partitions had at past times.
 
@@ -55,7 +57,7 @@ class PastEnds:
         """Return the current end offset, regardless of record timestamps, or None if it is unknown."""
         return self._last.get(key) if key in self._first else None
 
-    async def ask(self, moments: Iterable[int], keys: Collection[TopicPartition] | None = None) -> None:
+    async def fetch(self, moments: Iterable[int], keys: Collection[TopicPartition] | None = None) -> None:
         """Fetch and cache the end offsets at these times, in milliseconds since the epoch. `keys` limits the
         partitions.
         """

@@ -34,7 +34,7 @@ async def commit_offsets(
     }
     response = await exchange(link, ApiKey.OFFSET_COMMIT, request, lowest=_MIN_VERSION, highest=_LAST_BY_NAME)
     return {
-        (str(topic.name), part.partition_index): ChangeResult.by(part)
+        (str(topic.name), part.partition_index): ChangeResult.from_entry(part)
         for topic in response.topics
         for part in topic.partitions
     }

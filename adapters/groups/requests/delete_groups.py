@@ -13,7 +13,7 @@ from ktui.adapters.client.types import TopicPartition
 async def delete_group(link: Link, group: str) -> ChangeResult:
     """Delete a group and return the result. `link` must lead to its coordinator."""
     response = await exchange(link, ApiKey.DELETE_GROUPS, {"groups_names": [group]})
-    return ChangeResult.by(response.results[0])
+    return ChangeResult.from_entry(response.results[0])
 
 
 async def delete_offsets(
@@ -32,9 +32,9 @@ async def delete_offsets(
     }
     response = await exchange(link, ApiKey.OFFSET_DELETE, request)
     if response.error_code:
-        return dict.fromkeys(parts, ChangeResult.by(response))
+        return dict.fromkeys(parts, ChangeResult.from_entry(response))
     return {
-        (str(topic.name), part.partition_index): ChangeResult.by(part)
+        (str(topic.name), part.partition_index): ChangeResult.from_entry(part)
         for topic in response.topics
         for part in topic.partitions
     }

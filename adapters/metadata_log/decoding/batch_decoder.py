@@ -79,10 +79,10 @@ class _BatchDecoder:
         """Decode all records and append their changes, yielding to the event loop."""
         pace, position, runs, topics = StepPace(), 0, self._runs, self._topics
         while self._remaining > 0:
-            if (taken := runs.take(position, self._remaining)) is not None:
+            if (taken := runs.collect(position, self._remaining)) is not None:
                 count, position = taken
                 self._remaining -= count
-            elif (found := topics.known(position)) is not None:
+            elif (found := topics.try_decode(position)) is not None:
                 topic, position = found
                 self._changes.append(topic)
                 self._remaining -= 1
@@ -121,7 +121,7 @@ class _BatchDecoder:
         if kind != _TOPIC:
             self._flush_runs()
         if kind == _CHANGE and version <= NEWEST_CHANGE and self._change_runs is not None:
-            taken = self._change_runs.take(self._data, frame, self._remaining)
+            taken = self._change_runs.decode_run(self._data, frame, self._remaining)
             if taken is not None:
                 self._remaining -= taken.size
                 self._since_clock_check += taken.size
@@ -137,7 +137,7 @@ class _BatchDecoder:
 
     def _flush_runs(self) -> None:
         """Convert the collected Partition records to changes, and append them."""
-        self._append_changes(self._runs.cut())
+        self._append_changes(self._runs.flush())
 
     def _append_changes(self, parts: Iterable[MetadataChange | bytes]) -> None:
         """Append decoded changes, first decoding any raw records among them one by one."""

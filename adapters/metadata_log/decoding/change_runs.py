@@ -17,6 +17,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.metadata_log.decoding.partition_records import read_told
 from ktui.adapters.metadata_log.decoding.record_shapes import RecordParts
 from ktui.adapters.metadata_log.decoding.records import ISR_UNCHANGED, LEADER_UNCHANGED, PartitionChangeRun
+from ktui.aliases import method_aliases
 
 _HEAD: Final = 20
 """The size of the partition index and the topic ID."""
@@ -49,13 +50,14 @@ class Taken(NamedTuple):
     """The position of the next record."""
 
 
+@method_aliases(take="decode_run")
 class ChangeRuns:
     """A bulk decoder for PartitionChange records, which caches recently seen layouts by record length."""
 
     def __init__(self) -> None:
         self._shapes: dict[int, ChangeShape] = {}
 
-    def take(self, data: bytes, frame: RecordParts, most: int) -> Taken | None:
+    def decode_run(self, data: bytes, frame: RecordParts, most: int) -> Taken | None:
         """Decode up to `most` consecutive records with known layouts, or return None if the first record fits none."""
         records = self._match_records(data, frame.start)
         if not records:

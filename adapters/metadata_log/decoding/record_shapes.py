@@ -14,6 +14,7 @@ from ktui.adapters.client.requests.metadata.tables import big_endian_column
 from ktui.adapters.cluster.replica_sets import NOT_TOLD, numbers_in
 from ktui.adapters.metadata_log.decoding.partition_records import set_number
 from ktui.adapters.metadata_log.decoding.records import RecordType, TopicCreated
+from ktui.aliases import method_aliases
 
 _INT: Final = 4
 _UUID: Final = 16
@@ -158,6 +159,7 @@ class _ReplicaSetCache(dict[bytes, bytes]):
 _sets: Final = _ReplicaSetCache()
 
 
+@method_aliases(filled="pad_rows")
 class RecordShape:
     """The layout of Partition records of one length, and the padding that turns them into fixed-width rows."""
 
@@ -197,11 +199,13 @@ class RecordShape:
         self._narrow: Final = "".join(f"{size}s" for size, _ in parts)
         self._wide: Final = "".join(f"{size}s{zeros}x" for size, zeros in parts)
 
-    def filled(self, data: memoryview, start: int, rows: int) -> bytes:
+    def pad_rows(self, data: memoryview, start: int, rows: int) -> bytes:
         """Return `rows` records from position `start`, padded with zeros into fixed-width rows."""
         if rows > _ROWS_PER_CALL:
             after = start + _ROWS_PER_CALL * self.stride
-            return self.filled(data, start, _ROWS_PER_CALL) + self.filled(data, after, rows - _ROWS_PER_CALL)
+            return self.pad_rows(data, start, _ROWS_PER_CALL) + self.pad_rows(
+                data, after, rows - _ROWS_PER_CALL
+            )
         narrow, wide = _padding_structs(self._narrow, self._wide, rows)
         return wide.pack(*narrow.unpack_from(data, start))
 
@@ -241,6 +245,7 @@ def shape_of(data: bytes, frame: RecordParts) -> RecordShape | None:
     return shape if shape.stride == frame.end - frame.start else None
 
 
+@method_aliases(known="try_decode")
 class TopicRecords:
     """A fast decoder for the Topic records of a batch, which reuses field positions among records of equal length."""
 
@@ -251,7 +256,7 @@ class TopicRecords:
         them, and the end.
         """
 
-    def known(self, position: int) -> tuple[TopicCreated, int] | None:
+    def try_decode(self, position: int) -> tuple[TopicCreated, int] | None:
         """Return the topic at a position and the position of the next record, or None if no learned layout matches."""
         data = self._data
         layout = self._layouts.get(data[position : position + _VARINT_WIDTH])

@@ -16,6 +16,7 @@ from ktui.adapters.client.requests.metadata.tables import ascending
 from ktui.adapters.metadata_log.decoding.partition_records import MOST_PARTITIONS
 from ktui.adapters.metadata_log.decoding.record_shapes import RecordParts, RecordShape, RowForm, shape_of
 from ktui.adapters.metadata_log.decoding.records import PartitionRun
+from ktui.aliases import method_aliases
 
 _INT: Final = 4
 _UUID: Final = 16
@@ -35,6 +36,7 @@ Cut: TypeAlias = tuple[int, PartitionRun | bytes]
 """A position in a run's first record, used for sorting, and the decoded run or its raw bytes."""
 
 
+@method_aliases(cut="flush", take="collect")
 class Runs:
     """A bulk decoder that collects runs of Partition records in a batch, and converts them to columns together."""
 
@@ -54,7 +56,7 @@ class Runs:
         self._shapes[self._data[frame.start : frame.start + _KEY]] = shape
         return True
 
-    def take(self, start: int, most: int) -> tuple[int, int] | None:
+    def collect(self, start: int, most: int) -> tuple[int, int] | None:
         """Collect up to `most` consecutive records of one known shape, and return their count and end position.
 
         Returns None if the record at `start` has no known shape.
@@ -76,7 +78,7 @@ class Runs:
         self.rows += rows
         return rows, end
 
-    def cut(self) -> list[PartitionRun | bytes]:
+    def flush(self) -> list[PartitionRun | bytes]:
         """Decode and clear the collected runs. Records that must be decoded individually are returned as raw bytes."""
         runs, self._runs, self.rows = self._runs, {}, 0
         decoded = [part for same_layout in runs.values() for part in self._decode_runs(same_layout)]
@@ -93,7 +95,7 @@ class Runs:
         ids = [self._data[position : position + _UUID] for position in positions]
         view = memoryview(self._data)
         block = b"".join([
-            view[start:end] if shape.is_row else shape.filled(view, start, rows)
+            view[start:end] if shape.is_row else shape.pad_rows(view, start, rows)
             for shape, start, end, rows in runs
         ])  # fmt: skip
         topics = b"".join([topic * size for topic, size in zip(ids, sizes, strict=True)])

@@ -31,7 +31,7 @@ class MetricsPoller(Poller):
     def period_s(self) -> float:
         return PERIOD_S
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Fetch the counters of all configured brokers concurrently."""
         await asyncio.gather(
             *(self._poll_broker(broker, endpoint) for broker, endpoint in self._endpoints.items())
@@ -43,7 +43,7 @@ class MetricsPoller(Poller):
         try:
             counters = await endpoint.fetch()
         except AdapterError as error:
-            self.state.failed(self.what, where, str(error))
+            self.state.set_fault(self.what, where, str(error))
             return
-        self.state.works(self.what, where)
-        self._exact.take(broker, counters, endpoint.read_at)
+        self.state.clear_fault(self.what, where)
+        self._exact.update(broker, counters, endpoint.read_at)

@@ -9,6 +9,7 @@ from typing import Final
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.rates.frames import Steps
 from ktui.adapters.rates.track import Track
+from ktui.aliases import method_aliases
 
 SMALL_PARTITIONS: Final = 1_000
 """The partition count up to which all topics of a cluster are sampled every tick."""
@@ -19,6 +20,7 @@ VISIBLE_PARTITIONS: Final = 5_000
 AT_ONCE: Final = 500
 
 
+@method_aliases(follow="update_metadata", is_due_always="is_sampled_every_tick", turns_of="build_schedule")
 class BusyTopics:
     """The set of frequently sampled ("hot") topics and their rate trackers.
 
@@ -38,7 +40,7 @@ class BusyTopics:
         self._topics: TopicMap | None = None
         self.is_small = False
 
-    def follow(self, topics: TopicMap, watched: Collection[str], gone: set[str]) -> Steps:
+    def update_metadata(self, topics: TopicMap, watched: Collection[str], gone: set[str]) -> Steps:
         """Synchronise the set with the cluster's topics and the `watched` topics, yielding to the event loop.
 
         The names of deleted and recreated topics are added to `gone`.
@@ -69,7 +71,7 @@ class BusyTopics:
         if is_recreated or topic.partition_count < len(track.rates):
             gone.add(track.name)
             self.put(Track(topic))  # an in-flight response belongs to the old tracker
-        elif track.follow(topic):
+        elif track.update_metadata(topic):
             self.is_changed = True
 
     def _add_topics(self, topics: Iterable[Topic]) -> None:
@@ -96,7 +98,7 @@ class BusyTopics:
         self.is_changed = self.is_changed or bool(idle)
         return idle
 
-    def turns_of(self) -> list[list[Track]]:
+    def build_schedule(self) -> list[list[Track]]:
         """Divide the trackers into groups that fit the traffic budget.
 
         The first group is sampled every tick, and the remaining groups take turns.
@@ -125,7 +127,7 @@ class BusyTopics:
         priority_names = {track.name for track in priority}
         return priority, [track for track in self.tracks.values() if track.name not in priority_names]
 
-    def is_due_always(self, track: Track) -> bool:
+    def is_sampled_every_tick(self, track: Track) -> bool:
         """Return whether a topic is sampled every tick instead of in rotation."""
         return self.turns == 1 or track.name in self._always
 

@@ -74,7 +74,7 @@ class CountersAt:
         requested_at = time.monotonic()
         request = partial(_request_counters, self._url, self._via, self._address.login)
         has_credentials = self._address.login is not None
-        counters = turns_at(self._address).tried(request) if has_credentials else request()
+        counters = turns_at(self._address).run(request) if has_credentials else request()
         self.read_at = (requested_at + time.monotonic()) / 2
         return counters
 

@@ -83,7 +83,7 @@ class IdleTopicsPoller(Poller):
         """Return whether the initial discovery cycles are complete."""
         return self._cursor.rounds >= FIRST_ROUNDS
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Sample the next batch of idle topics."""
         snapshot = self._rates.snapshot()
         if not (snapshot.is_loaded and snapshot.brokers_loaded and self._rates.first_round.is_set()):
@@ -112,7 +112,7 @@ class IdleTopicsPoller(Poller):
         leaders = [broker for broker, share in snapshot.shares.items() if share.leaders]
         is_unreachable = bool(leaders) and all(b in channels and channels[b].has_failed for b in leaders)
         if is_unreachable and self._known.names:
-            self._rates.store.doubt(self._known.names)
+            self._rates.store.mark_unknown(self._known.names)
             self._known = IdleTopics()
         return is_unreachable
 
@@ -151,7 +151,7 @@ class IdleTopicsPoller(Poller):
             *(self._query_leader(leader, leader_requests) for leader, leader_requests in requests.items())
         )
         exchanges = [exchange for leader_exchanges in by_leader for exchange in leader_exchanges]
-        if self._sleep.is_over():
+        if self._sleep.has_slept():
             self._known = IdleTopics()
         request_digest, response_digest = _digests(exchanges)
         if exchanges and self._idle_digests.get(request_digest) == response_digest:
@@ -164,15 +164,15 @@ class IdleTopicsPoller(Poller):
     async def _query_leader(self, leader: int, requests: list[Request]) -> list[_Exchange]:
         """Send requests to one leader, and return the responses received before the first failure."""
         exchanges: list[_Exchange] = []
-        channel = self._rates.lines.to(leader)
-        for request in () if channel.is_left_alone else requests:
+        channel = self._rates.lines.for_broker(leader)
+        for request in () if channel.is_backing_off else requests:
             try:
-                exchanges.append(_Exchange(channel, request, await channel.ask(request)))
+                exchanges.append(_Exchange(channel, request, await channel.send(request)))
             except AdapterError as error:
-                self.state.failed(self._rates.what, f"broker {leader}", str(error))
+                self.state.set_fault(self._rates.what, f"broker {leader}", str(error))
                 break
         else:
-            self.state.works(self._rates.what, f"broker {leader}")
+            self.state.clear_fault(self._rates.what, f"broker {leader}")
         return exchanges
 
     async def _process_responses(self, topics: list[Topic], exchanges: list[_Exchange]) -> None:
@@ -186,13 +186,13 @@ class IdleTopicsPoller(Poller):
             try:
                 decoded = await in_steps(decode(response.version, response.data))
             except AdapterError as error:
-                self.state.failed(self._rates.what, f"broker {channel.broker}", str(error))
+                self.state.set_fault(self._rates.what, f"broker {channel.broker}", str(error))
                 continue
-            channel.wait(decoded.answer.throttle_ms)
+            channel.throttle(decoded.answer.throttle_ms)
             throttle_ms += decoded.answer.throttle_ms
             await in_steps(_collect_offsets(decoded.answer, response.at, sample))
         results: list[IdleLook] = []
-        await in_steps(self._known.judge(sample, results))
+        await in_steps(self._known.classify(sample, results))
         (result,) = results
         request_digest, response_digest = _digests(exchanges)
         self._idle_digests.pop(request_digest, None)
@@ -207,12 +207,12 @@ class IdleTopicsPoller(Poller):
         hot = rates.hot.tracks
         for name, since in result.still:
             if name not in hot:
-                store.trust((name,), since)
-        store.doubt(name for name in result.unsure if name not in hot)
+                store.confirm_idle((name,), since)
+        store.mark_unknown(name for name in result.unsure if name not in hot)
         for track, since in result.moved:
             if track.name not in hot:
-                store.wake(track.name)
-                store.spread(track, since, at, clock)
+                store.mark_active(track.name)
+                store.backfill(track, since, at, clock)
                 rates.hot.put(track)
 
 

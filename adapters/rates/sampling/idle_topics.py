@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.rates.frames import Steps
 from ktui.adapters.rates.track import ENTRY_BYTES, TOPIC_BYTES, Track
+from ktui.aliases import method_aliases
 
 NOT_TOLD: Final = -1
 NO_LEADER: Final = -2
@@ -97,13 +98,14 @@ class Look:
         return self._offsets.items()
 
 
+@method_aliases(judge="classify")
 class IdleTopics:
     """The last sampled end offsets of every idle topic. A small topic takes at most 100 bytes."""
 
     def __init__(self) -> None:
         self._known: dict[str, array[int]] = {}
 
-    def judge(self, look: Look, verdict: list[IdleLook]) -> Steps:
+    def classify(self, look: Look, verdict: list[IdleLook]) -> Steps:
         """Classify each sampled topic as active, idle or unknown by comparing it with its previous sample.
 
         Yields to the event loop, and appends the result to `verdict`.
@@ -158,6 +160,6 @@ def _tracker_from_samples(topic: Topic, previous: array[int], current: array[int
     previous_at, at = previous[0] / _MICRO, current[0] / _MICRO
     for index, (before, after) in enumerate(zip(previous[1:], current[1:], strict=True)):
         if before >= 0 and after >= 0:
-            track.knows(index, before, previous_at)
-            track.take((index,), (after,), at)
+            track.set_baseline(index, before, previous_at)
+            track.record_offsets((index,), (after,), at)
     return track

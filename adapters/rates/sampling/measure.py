@@ -116,11 +116,11 @@ async def _request_precise_offsets(channel: OffsetsLine, request: Request, margi
 
     Gives up after a fixed number of retries.
     """
-    best = await channel.ask(request)
+    best = await channel.send(request)
     for _ in range(ASKED_AGAIN):
         if best.margin_s <= margin_s:
             break
-        best = min(best, await channel.ask(request), key=lambda response: response.margin_s)
+        best = min(best, await channel.send(request), key=lambda response: response.margin_s)
     return best
 
 

@@ -21,6 +21,7 @@ from ktui.adapters.client.requests.offsets.wire import (
 )
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
+from ktui.aliases import method_aliases
 
 ANSWER_S: Final = 2.0
 REMEMBERED_S: Final = 15.0
@@ -64,6 +65,7 @@ class Request:
         return body
 
 
+@method_aliases(ask="send", forgive="reset_failures", is_left_alone="is_backing_off", wait="throttle")
 class OffsetsLine:
     """A channel that sends ListOffsets requests to one broker, one at a time, and tracks its failures.
 
@@ -84,7 +86,7 @@ class OffsetsLine:
         """The number of consecutive failures."""
 
     @property
-    def is_left_alone(self) -> bool:
+    def is_backing_off(self) -> bool:
         """Return whether requests are paused because of throttling or repeated recent failures."""
         now = time.monotonic()
         is_silent = self._failures >= SILENT_AFTER and now - self._failed_at < SILENT_AGAIN_S
@@ -95,11 +97,11 @@ class OffsetsLine:
         """Return whether the last request failed, and did so recently."""
         return self.error is not None and time.monotonic() - self._failed_at < REMEMBERED_S
 
-    def forgive(self) -> None:
+    def reset_failures(self) -> None:
         """Clear the failures of a broker that is known to be gone, so that they do not count when it returns."""
         self.error, self._failures = None, 0
 
-    async def ask(self, request: Request) -> OffsetsAnswer:
+    async def send(self, request: Request) -> OffsetsAnswer:
         """Send a request and return the undecoded response. Raises AdapterError, which is also stored in `error`."""
         async with self._lock:
             try:
@@ -117,12 +119,13 @@ class OffsetsLine:
         self.bytes += len(body) + len(data)
         return OffsetsAnswer(data, version, timing.at, timing.margin_s)
 
-    def wait(self, throttle_ms: int) -> None:
+    def throttle(self, throttle_ms: int) -> None:
         """Start backing off for the throttle time that the broker returned."""
         if throttle_ms > 0:
             self._throttled_until = time.monotonic() + throttle_ms / 1000
 
 
+@method_aliases(to="for_broker")
 class OffsetsLines:
     """The offset channels of all brokers, each created on first use."""
 
@@ -130,7 +133,7 @@ class OffsetsLines:
         self._pool = pool
         self._channels: dict[int, OffsetsLine] = {}
 
-    def to(self, broker: int) -> OffsetsLine:
+    def for_broker(self, broker: int) -> OffsetsLine:
         """Return the channel to a broker, creating it if necessary."""
         channel = self._channels.get(broker)
         if channel is None:

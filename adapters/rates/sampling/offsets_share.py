@@ -14,6 +14,7 @@ from ktui.adapters.rates.sampling.busy_topics import by_leader
 from ktui.adapters.rates.sampling.offsets_line import OffsetsLine, Request
 from ktui.adapters.rates.sampling.offsets_requests import packed
 from ktui.adapters.rates.track import Track
+from ktui.aliases import method_aliases
 
 STALE_LEADER: Final = frozenset({
     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.LEADER_NOT_AVAILABLE, ErrorCode.NOT_LEADER_OR_FOLLOWER,
@@ -31,6 +32,7 @@ class _TopicRows(NamedTuple):
     end: int
 
 
+@method_aliases(confirm="flush_unchanged", is_still="is_unchanged_since", take="apply_response")
 class Share:
     """A reusable ListOffsets request for up to 5,000 partitions of one leader, with the trackers it updates."""
 
@@ -49,7 +51,7 @@ class Share:
         self._unchanged_at: float | None = None
         """The time of the last response, if it was unchanged and has not been passed to the trackers yet."""
 
-    def is_still(self, since: float) -> bool:
+    def is_unchanged_since(self, since: float) -> bool:
         """Return whether a response arrived after the monotonic time `since` and showed no traffic."""
         return self._unchanged_at is not None and self._unchanged_at > since
 
@@ -59,23 +61,23 @@ class Share:
         Raises AdapterError if the request fails, after marking the partitions as not sampled.
         """
         try:
-            response = await line.ask(self.request)
+            response = await line.send(self.request)
             decoder = self._decoders.setdefault(response.version, RepeatedResponses(response.version))
             decoded = await in_steps(decoder.decode(response.data))
         except AdapterError:
             self.fail()
             raise
-        line.wait(decoded.throttle_ms)
+        line.throttle(decoded.throttle_ms)
         if decoded.rows is self._rows and decoded.offsets == self._offsets and not self._failed:
             self._unchanged_at = response.at
         else:
-            await in_steps(self.take(decoded, response.at))
+            await in_steps(self.apply_response(decoded, response.at))
 
-    def confirm(self) -> None:
+    def flush_unchanged(self) -> None:
         """Pass the last unchanged response to the trackers, which are not updated while there is no traffic."""
         if self._unchanged_at is not None:
             for track, indexes, _, _ in self._topic_rows:
-                track.confirm(indexes, self._unchanged_at)
+                track.record_unchanged(indexes, self._unchanged_at)
             self._unchanged_at = None
 
     def fail(self) -> None:
@@ -84,15 +86,15 @@ class Share:
         for track, indexes in self._parts:
             track.fail(indexes)
 
-    def take(self, answer: EndOffsets, at: float) -> Steps[None]:
+    def apply_response(self, answer: EndOffsets, at: float) -> Steps[None]:
         """Pass the offsets of a response to the trackers, yielding to the event loop."""
         pace = StepPace()
-        self.confirm()
+        self.flush_unchanged()
         if answer.rows is not self._rows:
             yield from self._map_rows(answer.rows)
         self._offsets = offsets = answer.offsets
         for number, (track, indexes, first, end) in enumerate(self._topic_rows):
-            track.take(indexes, offsets[first:end], at)
+            track.record_offsets(indexes, offsets[first:end], at)
             if not number % 64 and pace.is_over():
                 yield
                 pace.restart()
@@ -121,7 +123,7 @@ class Share:
                 )
             else:
                 bound.append(_TopicRows(track, indexes.tolist(), first, end))
-            track.take_epochs(indexes, rows.epochs[first:end])
+            track.record_epochs(indexes, rows.epochs[first:end])
             if pace.is_over():
                 yield
                 pace.restart()

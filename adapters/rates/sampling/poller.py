@@ -22,6 +22,7 @@ from ktui.adapters.rates.sleep import SleepWatch
 from ktui.adapters.rates.store import RateStore, Tick
 from ktui.adapters.rates.track import Track
 from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
+from ktui.aliases import method_aliases
 
 TICK_S: Final = 1.0
 ANSWERS_S: Final = 0.7
@@ -37,6 +38,7 @@ SIZES_SOON_PARTITIONS: Final = 20_000
 WHAT: Final = "throughput"
 
 
+@method_aliases(take_sizes="record_log_sizes")
 class RatesPoller(Poller):
     """A poller that samples the hot topics once per second, and publishes a new rates snapshot in `view`."""
 
@@ -94,7 +96,7 @@ class RatesPoller(Poller):
         """Return the tick interval: one second, or longer at a slower pace."""
         return TICK_S / min(self.state.pace, 1.0)
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         """Run one tick: update the schedule, sample the end offsets and publish the rates."""
         snapshot = self.snapshot()
         if not (snapshot.is_loaded and snapshot.brokers_loaded):  # Leader addresses come with the brokers.
@@ -115,20 +117,20 @@ class RatesPoller(Poller):
         """Update the hot topics from the metadata snapshot, and rebuild the requests if they changed."""
         gone: set[str] = set()
         watched = [*sorted(self.state.watched), *self._pinned]
-        await in_steps(self.hot.follow(snapshot.topics, watched, gone))
+        await in_steps(self.hot.update_metadata(snapshot.topics, watched, gone))
         now = time.monotonic()
         if now - self._cleaned_at > IDLE_ROUND_S:
             self._cleaned_at = now
             idle = self.hot.drop_idle(now)
             self.rested.update(track.name for track in idle)
             for track in idle:
-                self.store.rest(track)
+                self.store.mark_idle(track)
             gone |= await self._find_deleted_topics(snapshot.topics)
         self.store.forget(gone)
         if self.hot.is_changed:
             self._catch_up_trackers(self._finished_at or now)
-            self.turns = [await in_steps(shares_of(tracks)) for tracks in self.hot.turns_of()]
-        self.store.partitions.keep(
+            self.turns = [await in_steps(shares_of(tracks)) for tracks in self.hot.build_schedule()]
+        self.store.partitions.select_topics(
             self._partition_counts(self._pinned), self._partition_counts(self.hot.visible)
         )
 
@@ -156,7 +158,7 @@ class RatesPoller(Poller):
             by_leader.setdefault(share.leader, []).append(share)
         waiting = []
         for leader, shares in by_leader.items():
-            if leader not in self._running and not self.lines.to(leader).is_left_alone:
+            if leader not in self._running and not self.lines.for_broker(leader).is_backing_off:
                 task = asyncio.create_task(self._sample_leader(leader, shares))
                 self._running[leader] = task
                 waiting.append(task)
@@ -169,7 +171,7 @@ class RatesPoller(Poller):
 
     async def _sample_leader(self, leader: int, shares: list[Share]) -> None:
         """Sample one leader's batches in order, and report any errors. A failure also fails the remaining batches."""
-        channel, where = self.lines.to(leader), f"broker {leader}"
+        channel, where = self.lines.for_broker(leader), f"broker {leader}"
         error_codes: dict[str, int] = {}
         for number, share in enumerate(shares):
             try:
@@ -177,10 +179,10 @@ class RatesPoller(Poller):
             except AdapterError as error:
                 for unsent in shares[number + 1 :]:
                     unsent.fail()
-                self.state.failed(self.what, where, str(error))
+                self.state.set_fault(self.what, where, str(error))
                 return
             error_codes |= share.refusals
-        self.state.works(self.what, where)
+        self.state.clear_fault(self.what, where)
         self._handle_topic_errors(leader, error_codes)
 
     def _handle_topic_errors(self, leader: int, error_codes: Mapping[str, int]) -> None:
@@ -191,13 +193,13 @@ class RatesPoller(Poller):
         where = f"topics on broker {leader}"
         if forbidden:
             more = f" and {len(forbidden) - 1} more" if len(forbidden) > 1 else ""
-            self.state.failed(self.what, where, f"{forbidden[0]}{more}: needs Describe on the topic")
+            self.state.set_fault(self.what, where, f"{forbidden[0]}{more}: needs Describe on the topic")
         else:
-            self.state.works(self.what, where)
+            self.state.clear_fault(self.what, where)
 
     async def _finish_tick(self, snapshot: ClusterSnapshot) -> None:
         """Record the tick's samples in the store, and publish a new rates snapshot."""
-        if self._sleep.is_over():
+        if self._sleep.has_slept():
             for track in self.hot.tracks.values():
                 track.fail(range(len(track.rates)))
         at, clock = time.time(), time.monotonic()
@@ -208,7 +210,7 @@ class RatesPoller(Poller):
 
         def patience_s(track: Track) -> float:
             """Return how old a topic's samples may be while it waits for its turn."""
-            return 0.0 if self.hot.is_due_always(track) else period_s + tick_s
+            return 0.0 if self.hot.is_sampled_every_tick(track) else period_s + tick_s
 
         is_complete = not snapshot.sees_no_topic and (self.knows_what_moves or self.hot.is_small)
         brokers = {
@@ -221,15 +223,15 @@ class RatesPoller(Poller):
         else:
             self._catch_up_trackers(began)
             tick = Tick(at, clock, began, clock - began, patience_s, brokers)
-            await in_steps(self.store.finish(tick, self.hot.tracks))
+            await in_steps(self.store.record_tick(tick, self.hot.tracks))
         self._clear_obsolete_faults(snapshot)
         traffic = [counters for _, counters in self.state.traffic()]
-        own = self._meter.take(
+        own = self._meter.update(
             sum(counters.requests for counters in traffic),
             sum(counters.bytes_sent + counters.bytes_received for counters in traffic),
             clock,
         )
-        self.view = self.store.view(at, clock, own=own, active_period_s=period_s)
+        self.view = self.store.snapshot(at, clock, own=own, active_period_s=period_s)
         self._on_view(self.view)
 
     def _can_repeat_frame(self, began: float, brokers: Mapping[int, bool | None]) -> bool:
@@ -237,7 +239,7 @@ class RatesPoller(Poller):
 
         That requires a sustained absence of traffic, and no topic whose stop is still to be detected.
         """
-        is_idle = self.hot.turns == 1 and all(share.is_still(began) for share in self.turns[0])
+        is_idle = self.hot.turns == 1 and all(share.is_unchanged_since(began) for share in self.turns[0])
         is_idle = is_idle and brokers == self._responding
         self._responding, self._idle_ticks = brokers, self._idle_ticks + 1 if is_idle else 0
         if self._idle_ticks <= SETTLED:
@@ -249,23 +251,23 @@ class RatesPoller(Poller):
     def _catch_up_trackers(self, clock: float) -> None:
         """Bring the trackers up to date with the ticks that were skipped while there was no traffic."""
         for share in chain.from_iterable(self.turns):
-            share.confirm()
+            share.flush_unchanged()
         if self._repeated_ticks:
             for track in self.hot.tracks.values():
-                track.wake(clock, self._repeated_ticks)
+                track.skip_idle_samples(clock, self._repeated_ticks)
             self._repeated_ticks = 0
 
     def _clear_obsolete_faults(self, snapshot: ClusterSnapshot) -> None:
         """Clear the failures of brokers that are gone or lead no partitions, because they are no longer queried."""
-        faults = self.state.troubled(self.what)
+        faults = self.state.fault_locations(self.what)
         if not faults:
             return
         leaders = [broker.id for broker in snapshot.brokers if _is_leader(broker.id, snapshot)]
         for broker, channel in self.lines.known.items():
             if broker not in leaders and broker not in self._running:
-                channel.forgive()
+                channel.reset_failures()
         locations = (f"broker {broker}" for broker in leaders)
-        self.state.forget(
+        self.state.clear_faults_except(
             self.what,
             [p for location in locations for p in (location, f"topics on {location}")] + [self.where],
         )
@@ -278,11 +280,11 @@ class RatesPoller(Poller):
         channel = self.lines.known.get(broker)
         if state is BrokerState.MISSING:
             if channel is not None:
-                channel.forgive()
+                channel.reset_failures()
             return None
         return channel is None or not (channel.has_failed or broker in self._running)
 
-    async def take_sizes(self, broker: int, sizes: Mapping[str, Mapping[int, int]], at: float) -> None:
+    async def record_log_sizes(self, broker: int, sizes: Mapping[str, Mapping[int, int]], at: float) -> None:
         """Update the record size estimates from a broker's replica sizes, read at monotonic time `at`."""
         tracks = list(self.hot.tracks.values())
         await in_steps(self.store.sizes.observe(broker, sizes, at, tracks))

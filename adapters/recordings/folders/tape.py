@@ -99,7 +99,7 @@ class FolderTape:
                 previous_ends_at = None
                 yield Broken(self._start_times[index], f"{self._paths[index].name} cannot be read")
                 continue
-            is_lost = yield from recording.going_on(
+            is_lost = yield from recording.continue_steps(
                 chapter_at, in_full_at, needs_opening=previous_ends_at != recording.begins_at
             )
             previous_ends_at = None if is_lost else recording.ends_at

@@ -14,6 +14,7 @@ from ktui.adapters.recordings.folders.files import Named, files_in, is_own, name
 from ktui.adapters.recordings.folders.places import leave_note
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.writer import RecordingFile
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 FILE_S: Final = 3_600
@@ -34,6 +35,7 @@ class Keeping:
     bytes: int = 5_000_000_000
 
 
+@method_aliases(make_room="free_space")
 class RecordingFolder:
     """A store that appends frames to hourly files in a directory, which is locked against other writers while open."""
 
@@ -86,7 +88,7 @@ class RecordingFolder:
             return True
         return file.size > max(self.limit_bytes / LEAST_FILES, _MIN_STATES_PER_FILE * file.state_bytes)
 
-    def make_room(self, at: float) -> int:
+    def free_space(self, at: float) -> int:
         """Delete expired files, and enough old files to fit one more. Return the number of bytes freed."""
         if not self.needs_chapter(at) or not self.path.exists():
             return 0

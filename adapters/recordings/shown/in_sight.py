@@ -21,7 +21,7 @@ The other groups are polled in rotation.
 
 def chosen(groups: GroupsView, problems: ProblemsView) -> Wanted:
     """Select the groups to poll in detail, within the limits: first those with problems, then those with members."""
-    unhealthy = {problem.about.group for problem in problems.problems if problem.colours}
+    unhealthy = {problem.about.group for problem in problems.problems if problem.affects_health}
 
     def priority(group: GroupListed) -> tuple[bool, bool]:
         """Return a sort key that puts unhealthy groups first and empty groups last."""

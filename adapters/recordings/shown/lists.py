@@ -15,6 +15,7 @@ from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.common.garbage import WORTH_KEEPING, kept
 from ktui.adapters.recordings.payload import Blobs, blob_putter
 from ktui.adapters.recordings.plain import Plain
+from ktui.aliases import method_aliases
 
 T = TypeVar("T")
 Pieces = list[Any]
@@ -28,6 +29,7 @@ class _EncodedItem(NamedTuple):
     blob: bytes
 
 
+@method_aliases(take="encode_delta", whole="encode_full")
 class ListWriter(Generic[T]):
     """An encoder that writes each version of a list as a delta from the previous version."""
 
@@ -36,7 +38,7 @@ class ListWriter(Generic[T]):
         self._entries: list[_EncodedItem] = []
         self._by_key: dict[str, _EncodedItem] = {}
 
-    def take(self, items: Iterable[T], blobs: Blobs) -> Pieces | None:
+    def encode_delta(self, items: Iterable[T], blobs: Blobs) -> Pieces | None:
         """Encode `items` as a delta from the previous list, or return None if nothing has changed.
 
         New and changed items are appended to `blobs`.
@@ -58,7 +60,7 @@ class ListWriter(Generic[T]):
         self._entries, self._by_key = entries, by_key
         return None if is_same else pieces
 
-    def whole(self, blobs: Blobs) -> Pieces:
+    def encode_full(self, blobs: Blobs) -> Pieces:
         """Encode the latest list in full, for a reader that starts at this point."""
         append_blob = blob_putter(blobs)
         return [append_blob(entry.blob) for entry in self._entries]
@@ -73,6 +75,7 @@ def _append_reference(pieces: Pieces, index: int) -> None:
         pieces.append([index, 1])
 
 
+@method_aliases(is_whole="is_complete", take="apply_delta")
 class ListReader(Generic[T]):
     """A decoder that rebuilds a list from deltas and decodes its items lazily."""
 
@@ -82,7 +85,7 @@ class ListReader(Generic[T]):
         """Each item as undecoded bytes, as a decoded value, or as None if it cannot be decoded."""
         self._items: tuple[T, ...] | None = ()
 
-    def take(self, pieces: Pieces, blobs: Sequence[bytes]) -> None:
+    def apply_delta(self, pieces: Pieces, blobs: Sequence[bytes]) -> None:
         """Apply a delta from `ListWriter`. Raises TypeError, ValueError or IndexError if it is malformed."""
         slots: list[bytes | T | None] = []
         for piece in pieces:
@@ -106,7 +109,7 @@ class ListReader(Generic[T]):
         return self._items
 
     @property
-    def is_whole(self) -> bool:
+    def is_complete(self) -> bool:
         """Return whether every item could be decoded. A newer ktui may write problem types that this version
         does not know.
         """

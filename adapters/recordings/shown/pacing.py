@@ -8,11 +8,13 @@ from typing import Final
 
 from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.groups.rounds import PARTITIONS_PER_S
+from ktui.aliases import method_aliases
 
 SAVED_S: Final = 20.0
 """The number of seconds for which unused credit accumulates."""
 
 
+@method_aliases(due="throttle")
 class GroupPacer:
     """A token bucket that limits how many group partitions are recorded per second.
 
@@ -27,7 +29,7 @@ class GroupPacer:
         self.is_behind = False
         """Whether a group has newer data that has not been recorded yet."""
 
-    def due(self, details: Mapping[str, GroupDetail], now: float) -> tuple[GroupDetail, ...]:
+    def throttle(self, details: Mapping[str, GroupDetail], now: float) -> tuple[GroupDetail, ...]:
         """Return all groups, each in its current version if the rate limit allows, or else as it was last recorded."""
         self._credit = min(SAVED_S * PARTITIONS_PER_S, self._credit + (now - self._at) * PARTITIONS_PER_S)
         before, self._at = self._written, now

@@ -24,6 +24,7 @@ from ktui.adapters.recordings.plain import from_plain, to_plain
 from ktui.adapters.recordings.shown.group_codec import read_group, write_group
 from ktui.adapters.recordings.shown.lists import ListReader, ListWriter
 from ktui.adapters.recordings.shown.pacing import GroupPacer
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 GROUPS: Final = "groups"
@@ -61,6 +62,7 @@ class _ProblemsHeader:
     not_known: tuple[str, ...] = ()
 
 
+@method_aliases(take="encode_delta", whole="encode_full")
 class ShownWriter:
     """An encoder that writes groups, connectors and problems as deltas from the previous cluster state."""
 
@@ -74,7 +76,7 @@ class ShownWriter:
             PROBLEMS: {"all": ListWriter(_KEY, to_plain)},
         }
 
-    def take(self, picture: ClusterPicture, blobs: Blobs, now: float) -> dict[str, Any]:
+    def encode_delta(self, picture: ClusterPicture, blobs: Blobs, now: float) -> dict[str, Any]:
         """Encode the changes to groups, connectors and problems since the last call. The result is empty if
         there are none.
         """
@@ -84,7 +86,7 @@ class ShownWriter:
         if groups is not before.groups or self._pacer.is_behind:
             stale, offline = tuple(sorted(groups.stale_coordinators)), tuple(sorted(groups.offline))
             groups_header = _GroupsHeader(groups.is_listed, groups.faults, stale, offline)
-            details = self._pacer.due(groups.details, now)
+            details = self._pacer.throttle(groups.details, now)
             deltas[GROUPS] = self._encode_section_delta(
                 GROUPS, groups_header, blobs, listed=groups.listed, details=details
             )
@@ -106,22 +108,23 @@ class ShownWriter:
         self, section: str, header: object, blobs: Blobs, **lists: Sequence[object]
     ) -> dict[str, Any]:
         """Encode the lists and header of one snapshot, omitting those that have not changed."""
-        delta = {name: self._lists[section][name].take(items, blobs) for name, items in lists.items()}
+        delta = {name: self._lists[section][name].encode_delta(items, blobs) for name, items in lists.items()}
         if header != self._headers.get(section):
             self._headers[section], delta[_HEAD] = header, to_plain(header)
         return {name: part for name, part in delta.items() if part is not None}
 
-    def whole(self, blobs: Blobs) -> dict[str, Any]:
+    def encode_full(self, blobs: Blobs) -> dict[str, Any]:
         """Encode the latest groups, connectors and problems in full, omitting snapshots that were never received."""
         return {
             key: {
                 _HEAD: to_plain(head),
-                **{name: writer.whole(blobs) for name, writer in self._lists[key].items()},
+                **{name: writer.encode_full(blobs) for name, writer in self._lists[key].items()},
             }
             for key, head in self._headers.items()
         }
 
 
+@method_aliases(take="apply_delta")
 class ShownState:
     """The groups, connectors and problems of a replay. Each snapshot stays the same object until it changes."""
 
@@ -140,7 +143,7 @@ class ShownState:
         """The snapshots that must be rebuilt."""
         self._cached = ClusterPicture()
 
-    def take(self, written: Any, blobs: Sequence[bytes]) -> None:
+    def apply_delta(self, written: Any, blobs: Sequence[bytes]) -> None:
         """Apply the output of a `ShownWriter`. Raises ProtocolError if it is malformed."""
         header_types = {GROUPS: _GroupsHeader, CONNECTORS: _ConnectorsHeader, PROBLEMS: _ProblemsHeader}
         try:
@@ -150,7 +153,7 @@ class ShownState:
                     self._headers[section] = from_plain(delta[_HEAD], header_types[section])
                 self._dirty.add(section)
                 for name in delta.keys() & self._lists[section].keys():
-                    self._lists[section][name].take(delta[name], blobs)
+                    self._lists[section][name].apply_delta(delta[name], blobs)
         except (TypeError, ValueError, LookupError, AttributeError) as error:
             raise ProtocolError(f"groups, connectors or problems cannot be read: {error}") from error
 
@@ -190,6 +193,9 @@ class ShownState:
     def problems(self) -> ProblemsView | None:
         """Return the problems snapshot, or None if problems were not recorded."""
         if self._pop_dirty(PROBLEMS):
-            gaps = (*self._headers[PROBLEMS].not_known, *(() if self._problems.is_whole else (UNREADABLE,)))
+            gaps = (
+                *self._headers[PROBLEMS].not_known,
+                *(() if self._problems.is_complete else (UNREADABLE,)),
+            )
             self._cached = replace(self._cached, problems=ProblemsView(self._problems.items(), gaps))
         return None if self._cached.problems is NOT_LOOKED else self._cached.problems

@@ -22,6 +22,7 @@ from ktui.adapters.recordings.frames import FrameHeader
 from ktui.adapters.recordings.payload import split
 from ktui.adapters.recordings.shown.views import CONNECTORS
 from ktui.adapters.recordings.stored_names import STORED_NAMES
+from ktui.aliases import method_aliases
 
 SKIPPED: Final = (QuorumObserved, LogDirsObserved)
 """The event types that the timeline does not use. The newest event of each type replaces all earlier ones."""
@@ -36,6 +37,7 @@ _ROUTINE_FRAMES_KEPT: Final = 2
 _Subject = tuple[object, ...]
 
 
+@method_aliases(end="flush", frame="skim_frame")
 class Skimmer:
     """A filter that reduces the frames of one chapter to the steps that the timeline needs."""
 
@@ -50,7 +52,7 @@ class Skimmer:
         """The frames that have not been decoded yet."""
         self._at = 0.0
 
-    def frame(self, header: FrameHeader, payload: bytes) -> Iterator[Step]:
+    def skim_frame(self, header: FrameHeader, payload: bytes) -> Iterator[Step]:
         """Yield the timeline's steps for the next frame. In a run of routine frames, only the last few are decoded.
 
         Raises ProtocolError if a frame is malformed.
@@ -61,7 +63,7 @@ class Skimmer:
         elif len(self._buffered_frames) > _ROUTINE_FRAMES_KEPT:
             yield Batch(self._buffered_frames.popleft()[0], ())
 
-    def end(self) -> Iterator[Step]:
+    def flush(self) -> Iterator[Step]:
         """Yield the buffered frames and repeated events at the end of the chapter."""
         yield from self._drain_frames()
         yield from self._drain_repeats()

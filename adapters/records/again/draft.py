@@ -13,6 +13,7 @@ from ktui.adapters.records.again.parts import Form, Part
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.writing.lines import parse_header
 from ktui.adapters.records.writing.new_records import Header, NewRecord
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 Texts = Mapping[str, str]
@@ -34,6 +35,7 @@ class Edited(NamedTuple):
     differences: tuple[str, ...] = ()
 
 
+@method_aliases(edited="apply_edits")
 @frozen
 class Draft:
     """An editable copy of a record that is about to be resent."""
@@ -60,14 +62,14 @@ class Draft:
             "value": self.value.text,
         }
 
-    def edited(self, typed: Texts) -> Edited:
+    def apply_edits(self, typed: Texts) -> Edited:
         """Validate the typed fields and build the new record. Fields that are not given keep their original text."""
         texts, errors = {**self.texts, **typed}, {}
         topic, encoded = texts["topic"].strip(), {}
         for name, part in (("key", self.key), ("value", self.value)):
             try:
                 is_cleared = name == "key" and part.text and not texts[name]
-                encoded[name] = None if is_cleared else part.bytes_of(texts[name])
+                encoded[name] = None if is_cleared else part.serialize(texts[name])
             except ValueError as error:
                 errors[name] = str(error)
         try:

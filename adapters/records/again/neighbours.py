@@ -18,11 +18,13 @@ from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import Isolation, TailSpec
 from ktui.adapters.records.tail_start import Offset
 from ktui.adapters.records.tail_view import StopReason
+from ktui.aliases import method_aliases
 
 LOOK_S: Final = 5.0
 _MAX_RETAINED: Final = 5
 
 
+@method_aliases(then="merge")
 class Newer(NamedTuple):
     """The result of scanning a partition for later records with the same key as a given record."""
 
@@ -33,7 +35,7 @@ class Newer(NamedTuple):
     end: int | None = None
     """The offset at which the next scan continues, or None if unknown."""
 
-    def then(self, later: Newer) -> Newer:
+    def merge(self, later: Newer) -> Newer:
         """Combine this result with a later scan that started at `end`."""
         return later._replace(found=self.found + later.found, last=(*self.last, *later.last)[-_MAX_RETAINED:])
 

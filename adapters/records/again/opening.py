@@ -24,7 +24,7 @@ async def draft_of(record: Record, decoder: Decoder, registry: RegistryClient | 
     assert not record.cut
     await decoder.prepare([record])
     key, value = [await _load_part(record, part, decoder, registry) for part in RecordPart]
-    return Draft(record, key, value, frozenset(record.headers).difference(decoder.headers_of(record)))
+    return Draft(record, key, value, frozenset(record.headers).difference(decoder.masked_headers(record)))
 
 
 async def _load_part(
@@ -38,8 +38,8 @@ async def _load_part(
         return fixed(data, "it is masked")
     if len(data) > LARGEST:
         return fixed(data, f"it is larger than {LARGEST >> 10} KiB")
-    schema = decoder.written_by(record, part)
-    reading = decoder.part_of(record, part)
+    schema = decoder.writer_schema(record, part)
+    reading = decoder.read_part(record, part)
     if schema is None or not reading.is_by_schema:
         if written_by(data, part, record.headers) is None and schema is None:
             return plain(data, has_lines=has_lines)

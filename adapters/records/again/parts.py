@@ -12,6 +12,7 @@ from ktui.adapters.common.exact_json import last_of_each, parse_json
 from ktui.adapters.common.schema_ids import PREFIX, schema_id
 from ktui.adapters.records.decoding.json_text import is_json, laid_out, on_one_line
 from ktui.adapters.records.encoding.part_encoder import PartEncoder
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 LARGEST: Final = 64 << 10
@@ -30,6 +31,7 @@ class Form(Enum):
     """The key or value cannot be edited."""
 
 
+@method_aliases(bytes_of="serialize")
 @frozen
 class Part:
     """A record's key or value: its original bytes, its editable text and how to encode edits."""
@@ -44,7 +46,7 @@ class Part:
     is_exact: bool = True
     """Whether re-encoding the text reproduces the original bytes. If not, more than the edited fields may change."""
 
-    def bytes_of(self, typed: str) -> bytes | None:
+    def serialize(self, typed: str) -> bytes | None:
         """Convert edited text to bytes, returning the original bytes if nothing changed.
 
         Raises ValueError if the text is invalid.

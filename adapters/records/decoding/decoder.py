@@ -17,6 +17,7 @@ from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, IdFor
 from ktui.adapters.records.decoding.schemas import NoSchema, SchemaId, SchemaRegistry
 from ktui.adapters.records.decoding.written_by import Headers, WrittenSchema, found_by
 from ktui.adapters.records.record import Record
+from ktui.aliases import method_aliases
 
 LARGEST: Final = 1 << 20
 """The maximum size of a key or value that is decoded with a schema. Larger ones are shown as raw bytes."""
@@ -27,6 +28,12 @@ _MODULES: Final = {
 _MISSING_EXTRA: Final = "needs kafka-ktui[registry]"
 
 
+@method_aliases(
+    headers_of="masked_headers",
+    part_of="read_part",
+    schema_of="registry_schema_id",
+    written_by="writer_schema",
+)
 class Decoder:
     """A decoder that converts record keys and values to masked text.
 
@@ -62,15 +69,15 @@ class Decoder:
         if len(data) > LARGEST:
             note = "too large to mask individual fields"
             return Reading(MASK, TextForm.TEXT, note, is_masked=True, shows_bytes=False)
-        return self._masks.applied(self._decode_unmasked(data, reference), topic, part, headers)
+        return self._masks.apply(self._decode_unmasked(data, reference), topic, part, headers)
 
-    def part_of(self, record: Record, part: RecordPart, most: int | None = None) -> Reading:
+    def read_part(self, record: Record, part: RecordPart, most: int | None = None) -> Reading:
         """Decode and mask the key or value of a record, including records of Kafka's internal topics."""
         internal = read_own(record, part)
         if internal is None:
             data = record.key if part is RecordPart.KEY else record.value
             return self.read(data, record.topic, part, most, record.headers)
-        return self._masks.applied(internal, record.topic, part)
+        return self._masks.apply(internal, record.topic, part)
 
     def is_decoded(self, record: Record, part: RecordPart) -> bool:
         """Return whether the key or value has a schema or is in a known internal Kafka format."""
@@ -79,16 +86,16 @@ class Decoder:
             return False
         return self.has_schema(data, part, record.headers, record.topic) or read_own(record, part) is not None
 
-    def written_by(self, record: Record, part: RecordPart) -> WrittenSchema | None:
+    def writer_schema(self, record: Record, part: RecordPart) -> WrittenSchema | None:
         """Return the reference to the schema of the key or value, or None if it has none or no schemas are
         configured.
         """
         data = record.key if part is RecordPart.KEY else record.value
         return None if data is None else self._find_schema(data, record.topic, part, record.headers)
 
-    def schema_of(self, record: Record, part: RecordPart) -> SchemaId | None:
+    def registry_schema_id(self, record: Record, part: RecordPart) -> SchemaId | None:
         """Return the registry ID of the schema of the key or value, or None if it uses no registry schema."""
-        reference = self.written_by(record, part)
+        reference = self.writer_schema(record, part)
         if reference is None or isinstance(reference.schema, SchemaFile):
             return None
         return reference.schema.number if isinstance(reference.schema, IdFor) else reference.schema
@@ -98,17 +105,17 @@ class Decoder:
 
         A prefix of such a value is enough to show a preview.
         """
-        if self._registry is not None and self._registry.may_know(topic):
+        if self._registry is not None and self._registry.may_have_schema(topic):
             return False
         return topic not in OWN_TOPICS and not self.is_masked(topic, RecordPart.VALUE, headers)
 
     def is_masked(self, topic: str, part: RecordPart, headers: Headers = ()) -> bool:
         """Return whether a mask applies, in which case the raw bytes must not be shown."""
-        return bool(self._masks.rules_of(topic, part, headers))
+        return bool(self._masks.rules_for(topic, part, headers))
 
-    def headers_of(self, record: Record) -> Headers:
+    def masked_headers(self, record: Record) -> Headers:
         """Return the headers of a record with masks applied, for display, copying or export."""
-        return self._masks.shown_headers(record.topic, record.headers)
+        return self._masks.mask_headers(record.topic, record.headers)
 
     def has_schema(
         self, data: bytes, part: RecordPart = RecordPart.VALUE, headers: Headers = (), topic: str = ""

@@ -75,7 +75,7 @@ def reader_of(schema: Schema) -> SchemaReader:
 
     def read(payload: bytes) -> str:
         kind, start = resolve_class(payload)
-        content = writer.json_of(kind.FromString(payload[start:]))
+        content = writer.to_json(kind.FromString(payload[start:]))
         return json.dumps(content, ensure_ascii=False, separators=(",", ":"))
 
     return SchemaReader(read, lambda payload: str(resolve_class(payload)[0].DESCRIPTOR.full_name))

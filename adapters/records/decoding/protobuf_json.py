@@ -13,9 +13,12 @@ from typing import Any, Final
 
 from google.protobuf import json_format, message, message_factory
 
+from ktui.aliases import method_aliases
+
 _CONVERSION_ERRORS: Final = (json_format.Error, ValueError, TypeError)
 
 
+@method_aliases(json_of="to_json")
 class JsonWriter:
     """A converter from Protobuf messages to JSON values, using the types of one descriptor pool."""
 
@@ -33,7 +36,7 @@ class JsonWriter:
             "google.protobuf.Any": self._convert_any,
         }
 
-    def json_of(self, content: Any) -> Any:
+    def to_json(self, content: Any) -> Any:
         """Convert a message to a value that `json.dumps` accepts."""
         try:
             return self._convert_standard(content)

@@ -26,6 +26,7 @@ from ktui.adapters.authentication.tls import web_context_of
 from ktui.adapters.common.web_address import WebAddress, parse_web_addresses
 from ktui.adapters.routes.route import Route
 from ktui.adapters.routes.web_server import WebServer, reason_of
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 SchemaId = int | UUID
@@ -120,6 +121,7 @@ class Newest(NamedTuple):
     """The rules that producers must apply, such as field encryption. The registry does not apply them."""
 
 
+@method_aliases(ask="request", ask_object="request_object")
 class RegistryClient:
     """A blocking Schema Registry client, meant to run in a thread. Failed requests raise `Failed`."""
 
@@ -157,7 +159,7 @@ class RegistryClient:
     def newest(self, subject: str) -> Newest:
         """Fetch the schema ID, GUID and producer rules of the latest version of a subject."""
         path = f"/subjects/{urllib.parse.quote(subject, safe='')}/versions/latest"
-        response = self.ask_object(f"subject {subject}", path)
+        response = self.request_object(f"subject {subject}", path)
         try:
             guid = response.get("guid")
             rules = tuple(_producer_rules(response.get("ruleSet") or {}))
@@ -175,7 +177,7 @@ class RegistryClient:
         remaining[0] -= 1
         if remaining[0] < 0:
             raise Failed(f"the schema has more than {_MAX_REFERENCES} references")
-        response = self.ask_object(what, path, query)
+        response = self.request_object(what, path, query)
         kind, text = response.get("schemaType") or "AVRO", _schema_text(response)
         if not isinstance(kind, str):
             raise Failed("the registry's response contains no schema")
@@ -196,19 +198,19 @@ class RegistryClient:
     def _fetch_descriptor(self, what: str, path: str, query: Query, text: str) -> str:
         """Fetch a base64 Protobuf descriptor, or compile one from `text` if the registry returns none."""
         try:
-            serialized = _schema_text(self.ask_object(what, path, (*query, ("format", "serialized"))))
+            serialized = _schema_text(self.request_object(what, path, (*query, ("format", "serialized"))))
         except Failed:
             serialized = text
         return serialized if is_base64(serialized) else _compile_descriptor(text)
 
-    def ask_object(self, what: str, path: str, query: Query = (), sent: object = None) -> dict[str, Any]:
+    def request_object(self, what: str, path: str, query: Query = (), sent: object = None) -> dict[str, Any]:
         """Send a request and return its JSON object. Raises `Failed` if the response is not an object."""
-        response = self.ask(what, path, query, sent)
+        response = self.request(what, path, query, sent)
         if not isinstance(response, dict):
             raise Failed("the registry's response is not a JSON object")
         return response
 
-    def ask(
+    def request(
         self, what: str, path: str, query: Query = (), sent: object = None, method: str | None = None
     ) -> object:
         """Send a request and return the parsed JSON response.
@@ -241,7 +243,7 @@ class RegistryClient:
         servers = self._servers
         for attempt, server in enumerate(servers, 1):
             try:
-                return server.ask(path, data, method)
+                return server.request(path, data, method)
             except urllib.error.HTTPError:
                 raise
             except (OSError, http.client.HTTPException) as error:

@@ -26,6 +26,7 @@ from ktui.adapters.records.decoding.registry_client import (
     parsed,
 )
 from ktui.adapters.routes.route import Route
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 __all__ = [
@@ -64,6 +65,7 @@ def checked_address(url: str) -> str:
 Wanted = SchemaId | IdFor | SchemaFile
 
 
+@method_aliases(file_of="find_file", may_know="may_have_schema")
 class SchemaRegistry:
     """A cache of the schemas from one registry and from schema files.
 
@@ -103,11 +105,11 @@ class SchemaRegistry:
         """Return whether a registry is configured, so that schema IDs can be resolved."""
         return self._client is not None
 
-    def may_know(self, topic: str) -> bool:
+    def may_have_schema(self, topic: str) -> bool:
         """Return whether a registry or a schema file may provide a schema for the topic."""
         return self.knows_ids or any(matches(file.topic, topic) for file in self._files)
 
-    def file_of(self, topic: str, part: RecordPart) -> SchemaFile | None:
+    def find_file(self, topic: str, part: RecordPart) -> SchemaFile | None:
         """Return the schema file configured for the topic's keys or values, or None."""
         return file_of(self._files, topic, part)
 

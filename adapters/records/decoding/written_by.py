@@ -39,7 +39,7 @@ def found_by(
 
     A schema file configured for the topic takes precedence over headers and ID prefixes.
     """
-    file = registry.file_of(topic, part)
+    file = registry.find_file(topic, part)
     if file is not None:
         return WrittenSchema(file, 0, _FIRST_MESSAGE)
     reference = written_by(data, part, headers) if registry.knows_ids else None

@@ -11,9 +11,11 @@ from ktui.adapters.records.decoding.written_by import written_by
 from ktui.adapters.records.encoding.encoder import Encode, Encoder, bytes_in
 from ktui.adapters.records.encoding.misfit import Misfit
 from ktui.adapters.records.record import Headers
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 
+@method_aliases(of="serialize", of_document="encode_document")
 @frozen
 class PartEncoder:
     """An encoder for the keys or the values of a topic, which also adds the schema ID."""
@@ -36,7 +38,7 @@ class PartEncoder:
         """Return whether encoded records identify their schema with a prefix or a header."""
         return bool(self.before) or self.header is not None
 
-    def of(self, content: object) -> bytes:
+    def serialize(self, content: object) -> bytes:
         """Encode JSON and prepend the schema prefix. Raises `Misfit` if it does not match the schema."""
         return self.before + self.encode(content)
 
@@ -72,7 +74,9 @@ class PartEncoder:
         except Exception:  # noqa: BLE001 - there may be no such message, or none but one is to be written
             return None
 
-    def of_document(self, given: Mapping[str, Any], part: RecordPart, headers: Headers = ()) -> bytes | None:
+    def encode_document(
+        self, given: Mapping[str, Any], part: RecordPart, headers: Headers = ()
+    ) -> bytes | None:
         """Encode the key or value of a `ktui tail --json` line, or of a document with any JSON as key or value.
 
         The original bytes are reused if they still decode to the content of `decoded`. Raises ValueError if the
@@ -112,18 +116,18 @@ class PartEncoder:
         This allows records without a schema to be copied to a topic that has a schema.
         """
         try:
-            return self.of(content)
+            return self.serialize(content)
         except Misfit:
             if not isinstance(content, str) or content[:1] not in ("{", "["):
                 raise
-        return self.of(parse_json(content))
+        return self.serialize(parse_json(content))
 
     def _reencode(
         self, data: bytes, content: object, fingerprint: object, part: RecordPart, headers: Headers
     ) -> bytes:
         """Reuse the original payload if it still decodes to `content`, and otherwise encode `content`."""
         if self.encoder is None or self.encoder.reader is None:
-            return self.of(content)
+            return self.serialize(content)
         reader = self.encoder.reader
         if fingerprint is None and self.before and data.startswith(self.before):
             fingerprint = reader.fingerprint  # Older exports have none, but the same ID is the same schema.

@@ -19,9 +19,16 @@ from ktui.adapters.records.encoding.kinds import encoder_of
 from ktui.adapters.records.encoding.misfit import Misfit
 from ktui.adapters.records.encoding.part_encoder import PartEncoder
 from ktui.adapters.records.record import Headers
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 
+@method_aliases(
+    headers_of="with_schema_headers",
+    key_of_text="encode_key",
+    of_part="for_part",
+    value_of_line="encode_value",
+)
 @frozen
 class TopicEncoders:
     """The key and value encoders of a topic. An encoder is None if that part has no schema and is sent as given."""
@@ -29,7 +36,7 @@ class TopicEncoders:
     value: PartEncoder | None = None
     key: PartEncoder | None = None
 
-    def of_part(self, part: RecordPart) -> PartEncoder | None:
+    def for_part(self, part: RecordPart) -> PartEncoder | None:
         """Return the key or value encoder, or None if that part has no schema."""
         return self.key if part is RecordPart.KEY else self.value
 
@@ -42,14 +49,14 @@ class TopicEncoders:
         key = None if self.key is None else self.key.for_line(given, RecordPart.KEY, headers)
         return TopicEncoders(value, key)
 
-    def value_of_line(self, text: bytes) -> bytes:
+    def encode_value(self, text: bytes) -> bytes:
         """Encode a line of JSON as a value, or return it unchanged if values have no schema.
 
         Raises ValueError if the JSON is invalid or does not match the schema.
         """
-        return text if self.value is None else self.value.of(_parse_input(text))
+        return text if self.value is None else self.value.serialize(_parse_input(text))
 
-    def key_of_text(self, text: bytes | None) -> bytes | None:
+    def encode_key(self, text: bytes | None) -> bytes | None:
         """Encode a key given as JSON or as unquoted text such as `c42`.
 
         Returns it unchanged if keys have no schema. Raises ValueError if it does not match the schema.
@@ -57,19 +64,19 @@ class TopicEncoders:
         if self.key is None or text is None:
             return text
         try:
-            return self.key.of(_parse_input(text))
+            return self.key.serialize(_parse_input(text))
         except ValueError as error:
             json_error = error
         try:
-            return self.key.of(text.decode())
+            return self.key.serialize(text.decode())
         except ValueError as error:
             raise ValueError(
                 f"invalid key: {json_error if isinstance(json_error, Misfit) else error}"
             ) from None
 
-    def headers_of(self, headers: Headers, key: bytes | None, value: bytes | None) -> Headers:
+    def with_schema_headers(self, headers: Headers, key: bytes | None, value: bytes | None) -> Headers:
         """Return the headers with the schema ID headers of the source record replaced by those of these encoders."""
-        encoders = {part: self.of_part(part) for part in RecordPart}
+        encoders = {part: self.for_part(part) for part in RecordPart}
         replaced = [
             ID_HEADERS[part]
             for part, part_encoder in encoders.items()

@@ -23,11 +23,21 @@ from ktui.adapters.records.filters.conditions import (
 from ktui.adapters.records.record import Record
 from ktui.adapters.typed.expressions import TakesTooLong
 from ktui.adapters.typed.json_fields import NotYet
+from ktui.aliases import method_aliases
 
 _MAX_ALTERNATIVES: Final = 8
 """The maximum number of needle sets to search for. With more, testing each record is just as fast."""
 
 
+@method_aliases(
+    has_times="has_time_range",
+    joined="intersect",
+    looks_at_values="inspects_values",
+    reading_by="with_decoders",
+    takes_all="matches_all",
+    takes_partition="includes_partition",
+    ways="needle_sets",
+)
 @dataclass(frozen=True)
 class Filter:
     """A set of conditions that records must all satisfy, optionally limited to some partitions.
@@ -47,7 +57,7 @@ class Filter:
         return _sort_needles(needle for condition in self.conditions for needle in condition.needles)
 
     @cached_property
-    def ways(self) -> tuple[tuple[bytes, ...], ...]:
+    def needle_sets(self) -> tuple[tuple[bytes, ...], ...]:
         """Return alternative sets of byte strings. A matching record contains every string of at least one set.
 
         The result is empty if there is nothing to search for.
@@ -103,7 +113,7 @@ class Filter:
         return min((bound for bound in bounds if bound is not None), default=None)
 
     @property
-    def has_times(self) -> bool:
+    def has_time_range(self) -> bool:
         """Return whether the filter has a lower or upper bound on timestamps."""
         return self.since is not None or self.until is not None
 
@@ -119,16 +129,16 @@ class Filter:
         return None
 
     @cached_property
-    def looks_at_values(self) -> bool:
+    def inspects_values(self) -> bool:
         """Return whether any condition inspects more than the key and the timestamp."""
         return not all(isinstance(condition, OF_KEYS | Within) for condition in self.conditions)
 
     @property
-    def takes_all(self) -> bool:
+    def matches_all(self) -> bool:
         """Return whether the filter has no conditions. It may still limit the partitions."""
         return not self.conditions
 
-    def takes_partition(self, partition: int) -> bool:
+    def includes_partition(self, partition: int) -> bool:
         """Return whether the filter includes this partition."""
         return self.partitions is None or partition in self.partitions
 
@@ -144,7 +154,7 @@ class Filter:
 
     def matches(self, record: Record) -> bool:
         """Return whether a record is in an included partition and satisfies all conditions."""
-        return self.takes_partition(record.partition) and self.holds(record)
+        return self.includes_partition(record.partition) and self.holds(record)
 
     def narrows(self, other: Filter) -> bool:
         """Return whether this filter has all the conditions of `other`, so that it matches a subset. Partitions
@@ -152,13 +162,13 @@ class Filter:
         """
         return all(condition in self.conditions for condition in other.conditions)
 
-    def reading_by(self, read: ReadJson, texts: Texts = NO_TEXTS) -> Filter:
+    def with_decoders(self, read: ReadJson, texts: Texts = NO_TEXTS) -> Filter:
         """Return a copy of the filter that decodes JSON values with `read`, and key and value text with `texts`."""
         return replace(
             self, conditions=tuple(reading_by(condition, read, texts) for condition in self.conditions)
         )
 
-    def joined(self, other: Filter) -> Filter:
+    def intersect(self, other: Filter) -> Filter:
         """Return a filter that matches the records that both filters match."""
         both = [part for part in (self.partitions, other.partitions) if part is not None]
         partitions = frozenset.intersection(*both) if both else None
@@ -173,7 +183,7 @@ def _sort_needles(needles: Iterable[bytes]) -> tuple[bytes, ...]:
 
 async def _finish_slow_match(slow: TakesTooLong) -> None:
     """Finish a slow regular expression match in a thread. Raises `TakesTooLong` if that also times out."""
-    outcome = await daemon_thread.start(slow.settle, "slow expression")
+    outcome = await daemon_thread.start(slow.retry_search, "slow expression")
     if isinstance(outcome, Exception):
         raise outcome
 

@@ -95,12 +95,12 @@ def term_at(words: Words, now: Now) -> Term:
     if (header := words.take(_HEADER)) is not None:
         return _make_term(c.HasHeader(header[1]))
     if words.take(_TRACE) is not None:
-        if words.sign() != "=":
+        if words.read_operator() != "=":
             raise ValueError("trace:id only supports =, as in trace:id=4bf92f3577b34da6")
-        return _make_term(of_trace(_literal_text(words.operand("trace:id="))), TermEnd.OPERAND)
+        return _make_term(of_trace(_literal_text(words.read_operand("trace:id="))), TermEnd.OPERAND)
     if words.take(_TOMBSTONE) is not None:
         return _make_term(c.ValueIs(None))
-    if words.sees(_PATH) is not None:
+    if words.peek(_PATH) is not None:
         return _parse_field_term(words, _parse_path(words, words.text))
     if (bare := words.take(_BARE_PATH)) is not None:
         return _parse_field_term(words, _parse_bare_path(words, bare[0].strip()))
@@ -108,7 +108,7 @@ def term_at(words: Words, now: Now) -> Term:
         return _parse_field_term(words, FieldPath((unquoted_json(name[1]),)))
     if (pair := words.take(_JSON_PAIR)) is not None:
         return _parse_json_pair(words, pair)
-    quoted = words.quoted()
+    quoted = words.read_quoted()
     if quoted is not None:
         return _make_term(_substring_condition(c.AnyContains, unquoted(quoted)))
     return _parse_search_word(words)
@@ -132,20 +132,20 @@ def _make_term(condition: c.Condition, kind: TermEnd = TermEnd.OTHER) -> Term:
 def _parse_search_word(scanner: Words) -> Term:
     """Parse an unquoted word as search text. Raises ValueError if it looks like a mistyped condition."""
     start = scanner.position
-    word = scanner.word()
+    word = scanner.read_word()
     is_list = scanner.depth and "," in word
     if not word or _INVALID_IN_WORD.search(word) or is_list:
         scanner.position = start
         scanner.fail('invalid syntax; quote text that contains operators, brackets or quotes, e.g. "a=b"')
-    is_field = word.lower() in ("key", "value", "partition", "time") and scanner.sees(_OPERATOR_WORDS)
-    if is_field or (word.lower() == "partition" and scanner.sees(_DIGIT)):
+    is_field = word.lower() in ("key", "value", "partition", "time") and scanner.peek(_OPERATOR_WORDS)
+    if is_field or (word.lower() == "partition" and scanner.peek(_DIGIT)):
         scanner.fail(f"expected an operator such as = or ~ after {word}")
     return _make_term(_substring_condition(c.AnyContains, word), TermEnd.WORD)
 
 
 def _parse_record_term(scanner: Words, field: re.Match[str], now: Now) -> Term:
     """Parse the operator and operand that follow `key`, `value`, `header.NAME`, `partition` or `time`."""
-    operator, name = scanner.sign() or "", field["name"].lower()
+    operator, name = scanner.read_operator() or "", field["name"].lower()
     if name == "partition":
         return _parse_partition_term(scanner, operator)
     if name == "time":
@@ -156,7 +156,7 @@ def _parse_record_term(scanner: Words, field: re.Match[str], now: Now) -> Term:
     label = field["name"]
     if base_operator not in allowed:
         raise ValueError(f"{label} supports =, !=, {', '.join(allowed[1:-1])} and ~, but not {operator}")
-    operand = scanner.operand(f"{label}{operator}", is_pattern=base_operator == "~")
+    operand = scanner.read_operand(f"{label}{operator}", is_pattern=base_operator == "~")
     if not operand.is_quoted and base_operator == "=":
         _check_exact_operand(scanner, label, operand.text)
     if name.startswith("key"):
@@ -190,7 +190,7 @@ def _parse_partition_term(scanner: Words, operator: str) -> Term:
     if operator != "=":
         raise ValueError("partition only supports =, as in partition=0,4-6")
     listed = scanner.take(_PARTITIONS)
-    text = listed[0] if listed is not None else scanner.operand("partition=").text
+    text = listed[0] if listed is not None else scanner.read_operand("partition=").text
     return Term(Filter((), partitions_of(text)), TermEnd.NUMBER)
 
 
@@ -198,7 +198,7 @@ def _parse_time_condition(scanner: Words, operator: str, now: Now) -> c.Conditio
     """Parse the operand of a `time` comparison into a time range condition."""
     if operator not in (">=", ">", "<", "<="):
         raise ValueError("time only supports >=, >, < and <=, as in time>=-5m")
-    quoted = scanner.quoted()
+    quoted = scanner.read_quoted()
     at_ms = (
         _parse_unquoted_time(scanner, operator, now) if quoted is None else moment_ms(unquoted(quoted), *now)
     )
@@ -209,9 +209,9 @@ def _parse_time_condition(scanner: Words, operator: str, now: Now) -> c.Conditio
 
 def _parse_unquoted_time(scanner: Words, operator: str, now: Now) -> int:
     """Consume the longest run of words that forms a time, such as `2h ago`, and return it in epoch milliseconds."""
-    tokens = [scanner.operand(f"time{operator}").text]
+    tokens = [scanner.read_operand(f"time{operator}").text]
     ends = [scanner.position]
-    while len(tokens) < _MAX_TIME_WORDS and (word := scanner.word()):
+    while len(tokens) < _MAX_TIME_WORDS and (word := scanner.read_word()):
         tokens.append(word)
         ends.append(scanner.position)
     for count in range(len(tokens), 0, -1):
@@ -298,12 +298,12 @@ def _parse_bare_path(scanner: Words, text: str) -> FieldPath:
 
 def _parse_field_term(scanner: Words, path: FieldPath) -> Term:
     """Parse the operator and operand after a JSON field path. Without an operator, the field only has to exist."""
-    operator = scanner.sign()
+    operator = scanner.read_operator()
     if operator is None:
         return _make_term(c.JsonHolds(Exists(path)), TermEnd.PATH)
     base_operator = operator.removeprefix("!") if operator == "!~" else operator
     if base_operator in ("~", "*=", "^="):
-        operand = scanner.operand(operator, is_pattern=base_operator == "~")
+        operand = scanner.read_operand(operator, is_pattern=base_operator == "~")
         text = (
             unquoted(operand.text) if operand.is_quoted and base_operator == "~" else _unescaped_text(operand)
         )
@@ -311,7 +311,7 @@ def _parse_field_term(scanner: Words, path: FieldPath) -> Term:
         matches = Matches(path, compiled(source), is_opposite=operator == "!~")
         return _make_term(c.JsonHolds(matches), TermEnd.OPERAND)
     start = scanner.position
-    operand = scanner.operand(operator)
+    operand = scanner.read_operand(operator)
     expression, kind = _build_comparison(scanner, path, "==" if operator == "=" else operator, operand, start)
     return _make_term(c.JsonHolds(expression), kind)
 

@@ -74,8 +74,8 @@ class _FilterParser:
     def parse_all(self) -> Filter:
         """Parse space-separated expressions up to the end of the text or group, and require all of them."""
         result = EVERYTHING
-        while not self._scanner.is_over():
-            result = result.joined(self._parse_or())
+        while not self._scanner.is_at_end():
+            result = result.intersect(self._parse_or())
         return result
 
     def _parse_or(self) -> Filter:
@@ -93,15 +93,15 @@ class _FilterParser:
         """Parse one or more expressions joined by `and`."""
         result = self._parse_unary()
         while self._accept_connective(_AND, "and"):
-            result = result.joined(self._parse_unary())
+            result = result.intersect(self._parse_unary())
         return result
 
     def _parse_unary(self) -> Filter:
         """Parse a negation, a parenthesized group or a single term."""
         scanner = self._scanner
-        if scanner.is_over():
+        if scanner.is_at_end():
             scanner.fail(f'expected a condition after "{self._connective}"')
-        if not scanner.depth and scanner.sees(_CLOSE):
+        if not scanner.depth and scanner.peek(_CLOSE):
             scanner.fail("unmatched closing parenthesis")
         self._depth += 1
         if self._depth > _MAX_DEPTH:
@@ -133,7 +133,7 @@ class _FilterParser:
         """Parse a single term and check that it ends at a valid boundary."""
         scanner = self._scanner
         for pattern, word in ((_AND, "and"), (_OR, "or")):
-            if scanner.sees(pattern):
+            if scanner.peek(pattern):
                 scanner.fail(f'expected a condition before "{word}"')
         start = scanner.position
         term = term_at(scanner, self._now)

@@ -7,6 +7,7 @@ import re
 from typing import Final, NamedTuple, NoReturn
 
 from ktui.adapters.typed.json_field_text import QUOTED
+from ktui.aliases import method_aliases
 
 _OPERATOR_PATTERN: Final = r"==|=~|!=|!~|<>|<=|>=|\^=|\*=|=|<|>|~"
 SIGN: Final = re.compile(_OPERATOR_PATTERN)
@@ -26,6 +27,15 @@ class Operand(NamedTuple):
     is_quoted: bool
 
 
+@method_aliases(
+    is_over="is_at_end",
+    operand="read_operand",
+    quoted="read_quoted",
+    sees="peek",
+    sign="read_operator",
+    skip_blanks="skip_whitespace",
+    word="read_word",
+)
 class Words:
     """A cursor over filter text. The methods that read a token skip leading whitespace."""
 
@@ -35,47 +45,47 @@ class Words:
         self.depth = 0
         """The number of open parentheses."""
 
-    def skip_blanks(self) -> None:
+    def skip_whitespace(self) -> None:
         while self.text[self.position : self.position + 1].isspace():
             self.position += 1
 
-    def sees(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
+    def peek(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
         """Match a pattern at the next token without consuming it."""
-        self.skip_blanks()
+        self.skip_whitespace()
         return pattern.match(self.text, self.position)
 
     def take(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
         """Match a pattern at the next token, and consume it if it matches."""
-        match = self.sees(pattern)
+        match = self.peek(pattern)
         if match is not None:
             self.position = match.end()
         return match
 
-    def is_over(self) -> bool:
+    def is_at_end(self) -> bool:
         """Return whether the scanner is at the end of the text or of the current parenthesized group."""
-        self.skip_blanks()
+        self.skip_whitespace()
         return self.position == len(self.text) or (self.depth > 0 and self.text[self.position] == ")")
 
-    def sign(self) -> str | None:
+    def read_operator(self) -> str | None:
         """Consume a comparison operator and return its canonical form, or None if there is none."""
         match = self.take(SIGN)
         return None if match is None else _OPERATOR_ALIASES.get(match[0], match[0])
 
-    def quoted(self) -> str | None:
+    def read_quoted(self) -> str | None:
         """Consume a quoted string and return it with its quotes, or None if there is none."""
-        if self.sees(re.compile("[\"']")) is None:
+        if self.peek(re.compile("[\"']")) is None:
             return None
         match = self.take(_QUOTED)
         if match is None:
             self.fail("missing closing quote")
         return match[0]
 
-    def word(self, *, is_pattern: bool = False) -> str:
+    def read_word(self, *, is_pattern: bool = False) -> str:
         """Consume text up to whitespace, `&&`, `||` or the parenthesis that closes the group.
 
         A regular expression (`is_pattern`) may contain `&&` and `||`.
         """
-        self.skip_blanks()
+        self.skip_whitespace()
         start, nesting = self.position, 0
         while self.position < len(self.text) and not self.text[self.position].isspace():
             character = self.text[self.position]
@@ -88,17 +98,17 @@ class Words:
         self.position = min(self.position, len(self.text))
         return self.text[start : self.position]
 
-    def operand(self, sign: str, *, is_pattern: bool = False) -> Operand:
+    def read_operand(self, sign: str, *, is_pattern: bool = False) -> Operand:
         """Consume a quoted string, a JSON object or array, or a word. Raises ValueError if there is none."""
-        quoted = self.quoted()
+        quoted = self.read_quoted()
         if quoted is not None:
             return Operand(quoted, is_quoted=True)
         json_text = None if is_pattern else self._read_json()
         if json_text is not None:
             return Operand(json_text, is_quoted=False)
         start = self.position
-        word = self.word(is_pattern=is_pattern)
-        is_connective = word.lower() in ("and", "or", "not") and self.sees(_AFTER_OPERAND) is None
+        word = self.read_word(is_pattern=is_pattern)
+        is_connective = word.lower() in ("and", "or", "not") and self.peek(_AFTER_OPERAND) is None
         if not word or is_connective:
             self.position = start
             self.fail(f'expected a value after {sign}; use "" for an empty string')
@@ -109,7 +119,7 @@ class Words:
 
     def _read_json(self) -> str | None:
         """Consume a JSON object or array and return its exact text, or None if there is none."""
-        self.skip_blanks()
+        self.skip_whitespace()
         if self.text[self.position : self.position + 1] not in ("{", "["):
             return None
         try:

@@ -11,6 +11,7 @@ from ktui.adapters.common.schema_ids import has_schema_prefix
 from ktui.adapters.records.keys import is_text
 from ktui.adapters.records.partitioning.partitioners import PARTITIONERS, partition_of
 from ktui.adapters.records.tail_view import Evidence
+from ktui.aliases import method_aliases
 
 _LIBRDKAFKA: Final = "crc32"
 """librdkafka's default partitioner, which does not hash null or empty keys
@@ -52,7 +53,7 @@ class EarlierCount:
         self._candidates: Sequence[int] = range(count - 1, 0, -1)
         self._misplaced: set[bytes] = set()
 
-    def hear(self, partition: int, key: bytes) -> bool:
+    def observe(self, partition: int, key: bytes) -> bool:
         """Record where a key was found, and return whether it belongs in another partition today."""
         value = self._hash(key)
         if self._choose(value, self._count) == partition:
@@ -82,6 +83,7 @@ class EarlierCount:
         return earlier if outcomes ** len(self._misplaced) >= _MIN_ODDS else None
 
 
+@method_aliases(hear="observe", looks="claim_samples")
 class Learner:
     """A learner that infers the partitioner of a topic from keys and the partitions they were found in.
 
@@ -105,7 +107,7 @@ class Learner:
         """Return the number of distinct keys sampled."""
         return len(self._keys)
 
-    def hear(self, partition: int, key: bytes | None) -> None:
+    def observe(self, partition: int, key: bytes | None) -> None:
         """Record that a key was found in a partition.
 
         Very long keys are ignored, and so are empty keys, which librdkafka sends to any partition.
@@ -121,7 +123,7 @@ class Learner:
             self._keys.add(key)
         self._eliminate_partitioners(partition, key)
 
-    def looks(self, records: int) -> int:
+    def claim_samples(self, records: int) -> int:
         """Count a batch of `records` records as read, and return how many of its keys to sample."""
         self._records_read += records
         allowed = _INITIAL_SAMPLES + self._records_read // _RECORDS_PER_SAMPLE - self._keys_sampled
@@ -181,7 +183,7 @@ class Learner:
         """Return the bits of evidence for this partitioner in a topic that grew once; None if it is contradicted."""
         growth = EarlierCount(name, self.count)
         for partition, key in self._pairs:
-            if growth.hear(partition, key) and growth.is_ruled_out:
+            if growth.observe(partition, key) and growth.is_ruled_out:
                 return None
         earlier = growth.candidate or self.count
         if all(partition_of(name, key, earlier) == partition for partition, key in self._pairs):
@@ -209,7 +211,7 @@ def _explain_mismatch(pairs: list[tuple[int, bytes]], count: int) -> str:
     """Describe how well the closest partitioner fits the samples, and the likely cause of the misplaced keys."""
     best = max(PARTITIONERS, key=lambda name: _count_matches(name, pairs[:_KEYS_TO_COMPARE], count))
     growth = EarlierCount(best, count)
-    misplaced = sum(growth.hear(partition, key) for partition, key in pairs)
+    misplaced = sum(growth.observe(partition, key) for partition, key in pairs)
     matching = len(pairs) - misplaced
     if matching * 2 < len(pairs):
         return f"no known partitioner matches the {len(pairs)} sampled keys"

@@ -30,6 +30,7 @@ from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.sampling import Sampling
 from ktui.adapters.records.running_tail import OnView
 from ktui.adapters.records.tail_view import StopReason, TailSnapshot, TailState
+from ktui.aliases import method_aliases
 
 log = logging.getLogger(__name__)
 
@@ -48,6 +49,7 @@ stale metadata.
 """
 
 
+@method_aliases(begin_again="reset", name_state="update_state", tell_after_end="publish_if_stopped")
 class Engine:
     """The coordinator that runs the tail of one topic on one event loop.
 
@@ -101,11 +103,11 @@ class Engine:
                 self.state.finish(StopReason.INTERRUPT, "Reading was stopped.")
             self.state.found.set()
 
-    def begin_again(self, pool: BrokerPool, lookup: Lookup) -> None:
+    def reset(self, pool: BrokerPool, lookup: Lookup) -> None:
         """Reset an ended engine so that it can run again over new connections."""
         self._pool, self._lookup = pool, lookup
         self._readers.clear()
-        self.state.forget_topic()
+        self.state.clear_topic_state()
         self._refreshed_at, self._unknown_since, self._idle_since = 0.0, None, None
 
     async def _coordinate(self) -> None:
@@ -120,11 +122,11 @@ class Engine:
                 await count_back(context, self._pool)
             if context.stopped is None and self._needs_sampling():
                 await self._learn_partitioner()
-            context.choose()
+            context.select_partitions()
             context.widen_after_miss()
             self._update_readers()
             self._finish_if_done()
-            self.name_state()
+            self.update_state()
             if context.stopped is None:
                 await self._wait()
 
@@ -213,7 +215,7 @@ class Engine:
             cursor.needs_leader = False
             if partition.leader < 0:
                 cursor.trouble = "it currently has no leader"
-                cursor.asked(_loop_time())
+                cursor.mark_waiting(_loop_time())
         absent = sorted((context.filter.partitions or frozenset()) - context.cursors.keys())
         if not before and absent:
             context.fail(
@@ -232,7 +234,7 @@ class Engine:
         context.note(f"The partition count increased from {before} to {len(context.cursors)}.")
         if context.filter.exact_key is not None:
             reason = f"the partition count increased from {before} to {len(context.cursors)} while reading"
-            context.distrust(reason)
+            context.disable_prediction(reason)
 
     def _needs_sampling(self) -> bool:
         """Return whether an exact-key search is ready to sample keys and has not done so yet."""
@@ -250,8 +252,8 @@ class Engine:
         if len(context.cursors) > 1 and not context.spec.reads_all_partitions:
             context.state = TailState.SAMPLING
             context.is_dirty = True
-            await Sampling(context, self._pool, context.learner).take()
-        context.judge()
+            await Sampling(context, self._pool, context.learner).sample()
+        context.update_evidence()
 
     def _update_readers(self) -> None:
         """Start a reader for each broker with partitions to fetch, and remove finished readers.
@@ -288,9 +290,9 @@ class Engine:
             return
         selected = [cursor for cursor in context.cursors.values() if cursor.is_read]
         remaining = [cursor for cursor in selected if not cursor.is_done or cursor.pending_from is not None]
-        if not remaining and not context.is_handing_on:
+        if not remaining and not context.is_delivering:
             context.finish(StopReason.END, how_it_ended(context.damaged, context.counts().held_back))
-        elif remaining and all(cursor.is_cut_short or self._is_blocked(cursor) for cursor in remaining):
+        elif remaining and all(cursor.is_truncated or self._is_blocked(cursor) for cursor in remaining):
             self._idle_since = now if self._idle_since is None else self._idle_since
             if now - self._idle_since > _GIVE_UP_AFTER_S:
                 self._give_up(remaining)
@@ -300,7 +302,7 @@ class Engine:
     def _give_up(self, remaining: list[PartitionCursor]) -> None:
         """End truncated partitions at their current position, and fail the tail if others remain unread."""
         for cursor in remaining:
-            if cursor.is_cut_short:
+            if cursor.is_truncated:
                 self.state.note(
                     f"Partition {cursor.partition} was truncated while reading: its end offset dropped from "
                     f"{cursor.stop:,} to {cursor.high_watermark:,}."
@@ -310,7 +312,7 @@ class Engine:
             self.state.fail(UnreadablePartitions(unread))
         self.state.wake.set()
 
-    def name_state(self) -> None:
+    def update_state(self) -> None:
         """Set the state of a running tail to starting, reading or waiting, according to its partitions."""
         context = self.state
         if context.stopped is not None:
@@ -319,7 +321,7 @@ class Engine:
         has_backlog = any(
             cursor.behind > 0 or cursor.pending_from is not None for cursor in context.cursors.values()
         )
-        has_more = context.is_handing_on or has_backlog
+        has_more = context.is_delivering or has_backlog
         state = TailState.STARTING
         if is_positioned:
             state = TailState.READING if has_more else TailState.WAITING
@@ -329,9 +331,9 @@ class Engine:
     async def _publish_periodically(self) -> None:
         """Publish a snapshot whenever something has changed, at most twenty times per second."""
         while True:
-            has_throughput = self.state.mark()
+            has_throughput = self.state.sample_rates()
             if self.state.is_dirty or has_throughput:
-                self.name_state()
+                self.update_state()
                 self._publish_snapshot()
             await asyncio.sleep(VIEW_S)
 
@@ -342,7 +344,7 @@ class Engine:
         if self._on_view is not None:
             self._on_view(self.view)
 
-    def tell_after_end(self) -> None:
+    def publish_if_stopped(self) -> None:
         """Publish pending changes of a stopped tail, whose periodic publisher no longer runs."""
         if self.state.stopped is not None and self.state.is_dirty:
             self._publish_snapshot()

@@ -39,7 +39,7 @@ async def hand_on(run: TailContext, topics: Sequence[TailContext] = ()) -> None:
             await _wait_for_progress(run, _SILENCE_CHECK_INTERVAL_S if buffering else None)
             continue
         for start in range(0, len(records), _CHUNK_RECORDS):
-            await run.give(records[start : start + _CHUNK_RECORDS])
+            await run.deliver(records[start : start + _CHUNK_RECORDS])
         for part, had_full in buffering:
             if had_full or not (part.spec.follows or len(part.order)):
                 part.wake.set()
@@ -57,11 +57,11 @@ def _awaited_partitions(context: TailContext, *, is_in_the_way: bool) -> list[in
         return []
     now = asyncio.get_running_loop().time()
     if is_in_the_way:
-        silent = [partition for partition, cursor in context.cursors.items() if cursor.is_left_out(now)]
+        silent = [partition for partition, cursor in context.cursors.items() if cursor.is_stalled(now)]
         if silent:
             context.note_once(left_out(sorted(silent), context.patience_s))
     if context.is_guess_unconfirmed and not any(
-        cursor.is_left_out(now) for cursor in context.cursors.values()
+        cursor.is_stalled(now) for cursor in context.cursors.values()
     ):
         return list(context.cursors)  # The skipped partitions may still be read, and hold older records.
     return [partition for partition, cursor in context.cursors.items() if cursor.is_awaited(now)]

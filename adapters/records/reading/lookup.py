@@ -38,7 +38,7 @@ class Lookup:
         """
         link = self._pool.bootstrap_link(Lane.READ, timeout_s=self._timeout_s, is_urgent=True)
         raw = await fetch_metadata(link, [self._topic])
-        response = await in_steps(MetadataDecoder().named(raw))
+        response = await in_steps(MetadataDecoder().decode_named(raw))
         brokers, cluster_id = response.header.brokers, response.header.cluster_id
         if self._expected is not None and cluster_id != self._expected:
             raise WrongCluster(f"the cluster ID is {cluster_id}, but --expect-cluster-id is {self._expected}")

@@ -8,11 +8,22 @@ from typing import Final
 
 from ktui.adapters.client.requests.fetch_wire import NOTHING
 from ktui.adapters.records.tail_view import PartitionPlace
+from ktui.aliases import method_aliases
 
 SILENT_S: Final = 2.0
 """The time that records of other partitions wait for a silent partition, to keep timestamp order."""
 
 
+@method_aliases(
+    answered="mark_responded",
+    asked="mark_waiting",
+    failed="mark_failed",
+    give_back="release",
+    is_cut_short="is_truncated",
+    is_left_out="is_stalled",
+    place="snapshot",
+    works="mark_healthy",
+)
 @dataclass(slots=True, eq=False)
 class PartitionCursor:
     """The read position, leader and error state of one partition in a tail.
@@ -96,7 +107,7 @@ class PartitionCursor:
         return has_no_more or self.is_read_through
 
     @property
-    def is_cut_short(self) -> bool:
+    def is_truncated(self) -> bool:
         """Return whether the log now ends before the stop offset and has been read to that end.
 
         An out-of-sync leader truncates the log. A follower may just be lagging, so it does not count.
@@ -129,7 +140,7 @@ class PartitionCursor:
         is_active = self.is_read and (self.pending_from is not None or is_busy)
         return is_active or (self._has_more and not self._is_silent(now))
 
-    def is_left_out(self, now: float) -> bool:
+    def is_stalled(self, now: float) -> bool:
         """Return whether the partition has unread records but has been silent too long for others to wait."""
         return self.pending_from is None and self._has_more and self._is_silent(now)
 
@@ -142,36 +153,36 @@ class PartitionCursor:
         """Return whether the partition has waited for a response for longer than its timeout."""
         return self.silent_since is not None and now - self.silent_since > self.patience_s
 
-    def asked(self, now: float) -> None:
+    def mark_waiting(self, now: float) -> None:
         """Start the silence timer, unless it is already running."""
         if self.silent_since is None:
             self.silent_since = now
 
-    def answered(self) -> None:
+    def mark_responded(self) -> None:
         """Stop the silence timer after a broker response, unless the partition is failing."""
         if self.trouble is None:
             self.silent_since = None
 
-    def failed(self, now: float, why: str, *, pause_s: float) -> None:
+    def mark_failed(self, now: float, why: str, *, pause_s: float) -> None:
         """Record a failure and delay the next attempt with exponential backoff of up to two seconds."""
-        self.asked(now)
+        self.mark_waiting(now)
         self.trouble = why
         self.failures += 1
         self.not_before = now + min(2.0, pause_s * 2 ** min(self.failures - 1, 5))
 
-    def give_back(self) -> None:
+    def release(self) -> None:
         """Release the partition from its reader, rewinding to any data that was fetched but not scanned."""
         if self.pending_from is not None:
             self.position = self.pending_from
         self.holder = self.pending_from = None
 
-    def works(self) -> None:
+    def mark_healthy(self) -> None:
         """Clear the error, the backoff and the silence timer after a successful response."""
         self.trouble = self.silent_since = None
         self.failures = 0
         self.not_before = 0.0
 
-    def place(self, now: float) -> PartitionPlace:
+    def snapshot(self, now: float) -> PartitionPlace:
         """Return the partition's offsets, broker and error for a tail snapshot."""
         node = self.node(now)
         end = self.stop if self.stop is not None else self.end

@@ -101,7 +101,7 @@ def _clamp_position(context: TailContext, cursor: PartitionCursor, first: int, e
     assert cursor.position is not None
     before = cursor.position
     cursor.is_out_of_range = False
-    cursor.works()
+    cursor.mark_healthy()
     if before < first:
         skipped = first - before if cursor.stop is None else max(0, min(first, cursor.stop) - before)
         context.lost += skipped
@@ -169,13 +169,13 @@ def _initialize_cursor(
     earliest, watermark, latest, since = (value if isinstance(value, int) else None for value in values)
     if error is not None or earliest is None or watermark is None or latest is None:
         cursor.needs_leader = True
-        cursor.failed(
+        cursor.mark_failed(
             asyncio.get_running_loop().time(),
             str(error or "the broker did not return its offsets"),
             pause_s=_RETRY_BACKOFF_S,
         )
         return
-    cursor.works()
+    cursor.mark_healthy()
     cursor.log_start, cursor.end = earliest, latest
     cursor.high_watermark = cursor.first_end = max(watermark, latest)
     requested = (

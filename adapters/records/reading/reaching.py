@@ -30,7 +30,7 @@ async def count_back(run: TailContext, pool: BrokerPool) -> None:
     cursors = [cursor for cursor in run.cursors.values() if cursor.reaches_back]
     for cursor in cursors:
         cursor.reaches_back = False
-    cursors = [cursor for cursor in cursors if run.filter.takes_partition(cursor.partition)]
+    cursors = [cursor for cursor in cursors if run.filter.includes_partition(cursor.partition)]
     if not isinstance(start, Back) or not 0 < start.count <= MOST or not 0 < len(cursors) <= _MAX_PARTITIONS:
         return
     reader = run.reader(pool, read_committed=run.spec.isolation is Isolation.READ_COMMITTED)

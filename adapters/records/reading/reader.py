@@ -87,7 +87,7 @@ class BrokerReader:
                 if not cursors and scan_task is None:
                     return
                 response = await self._fetch(cursors) if cursors else None
-                self._context.look_for_older()
+                self._context.wake_delivery()
                 if scan_task is not None:
                     await scan_task
                     scan_task = None
@@ -111,7 +111,7 @@ class BrokerReader:
                 await asyncio.wait([scan_task])
             for cursor in self._context.cursors.values():
                 if cursor.holder is self:
-                    cursor.give_back()
+                    cursor.release()
             self._context.wake.set()
 
     def abandon(self) -> None:
@@ -163,7 +163,7 @@ class BrokerReader:
             await asyncio.sleep(delay_s)
         self.asked, sent_at = tuple(cursors), asyncio.get_running_loop().time()
         for cursor in cursors:
-            cursor.asked(sent_at)
+            cursor.mark_waiting(sent_at)
         self._fetch_timeout = asyncio.timeout(None)
         try:
             async with self._fetch_timeout:
@@ -183,7 +183,7 @@ class BrokerReader:
         finally:
             self.asked = ()
         for cursor in cursors:
-            cursor.answered()
+            cursor.mark_responded()
         context.count_bytes(len(response.data))
         self._adapt_fetch_size(len(response.data), asyncio.get_running_loop().time() - sent_at)
         if context.spec.follows and 2 * len(response.data) < context.budget.fetch_bytes:
@@ -234,7 +234,7 @@ class BrokerReader:
         for cursor in cursors:
             cursor.preferred = None
             cursor.needs_leader = True
-            cursor.failed(now, reason, pause_s=_RETRY_BACKOFF_S)
+            cursor.mark_failed(now, reason, pause_s=_RETRY_BACKOFF_S)
         self._context.is_dirty = True
         self._context.wake.set()
 
@@ -262,7 +262,7 @@ class BrokerReader:
         context, committed = self._context, self._context.spec.isolation is Isolation.READ_COMMITTED
         if cursor.trouble is not None:
             context.is_dirty = True
-        cursor.works()
+        cursor.mark_healthy()
         end = part.last_stable if committed and part.last_stable >= 0 else part.high_watermark
         if (cursor.end, cursor.high_watermark) != (end, part.high_watermark):
             cursor.end, cursor.high_watermark = end, part.high_watermark
@@ -285,7 +285,7 @@ class BrokerReader:
                     _MAX_FETCH_BYTES, 2 * max(cursor.max_bytes, context.budget.partition_bytes)
                 )
             return []
-        context.weigh(batches)
+        context.measure_batches(batches)
         self._last_served, cursor.max_bytes = cursor.partition, 0
         cursor.busy_until = asyncio.get_running_loop().time() + _BUSY_WINDOW_S
         first = cursor.pending_from = cursor.position or 0
@@ -334,7 +334,7 @@ class BrokerReader:
             cursor.is_out_of_range = True
         else:
             cursor.needs_leader = True
-        cursor.failed(now, sentence_of(code), pause_s=_RETRY_BACKOFF_S)
+        cursor.mark_failed(now, sentence_of(code), pause_s=_RETRY_BACKOFF_S)
         self._context.is_dirty = True
         self._context.wake.set()
 
@@ -363,7 +363,7 @@ class BrokerReader:
         context, pace = self._context, StepPace()
         pause_s = _YIELD_S if context.spec.follows else 0
         for job in jobs:
-            if job.batches[0].has_no_time and context.filter.has_times:
+            if job.batches[0].has_no_time and context.filter.has_time_range:
                 context.note_once(NO_TIME)
             for step in scan(job, context):
                 if context.generation != generation:
@@ -382,8 +382,8 @@ class BrokerReader:
             cursor = context.cursors.get(job.partition)
             if cursor is not None and context.generation == generation:
                 cursor.pending_from = None
-                context.order.passed(job.partition, max(batch.max_timestamp for batch in job.batches))
-                context.look_for_older()
+                context.order.advance(job.partition, max(batch.max_timestamp for batch in job.batches))
+                context.wake_delivery()
                 if cursor.is_done or (cursor.is_caught_up and context.is_guess_unconfirmed):
                     context.wake.set()
         give_back(jobs[0].data)

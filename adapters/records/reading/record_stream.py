@@ -12,12 +12,14 @@ from ktui.adapters.common.errors import NoResponseError, ProtocolError
 from ktui.adapters.records.filters.filter import EVERYTHING, Filter
 from ktui.adapters.records.reading.scan import ScanJob, scan
 from ktui.adapters.records.record import Record
+from ktui.aliases import method_aliases
 
 END_OF_LOG: Final = 1 << 62
 """The stop offset for a range that extends to the end of the partition."""
 DECODED_BYTES: Final = 8 << 20
 
 
+@method_aliases(hear="observe", looks="claim_samples")
 class Everything:
     """A `ScanFilter` that accepts every record."""
 
@@ -25,11 +27,11 @@ class Everything:
     def filter(self) -> Filter:
         return EVERYTHING
 
-    def looks(self, records: int) -> int:
+    def claim_samples(self, records: int) -> int:
         """Return 0, because this filter samples no keys."""
         return 0
 
-    def hear(self, partition: int, key: bytes | None) -> None:
+    def observe(self, partition: int, key: bytes | None) -> None:
         """Ignore a sampled key."""
         return
 

@@ -31,10 +31,28 @@ from ktui.adapters.records.tail_view import (
     TailSnapshot,
     TailState,
 )
+from ktui.aliases import method_aliases
 
 _MAX_NOTES: Final = 20
 
 
+@method_aliases(
+    choose="select_partitions",
+    distrust="disable_prediction",
+    forget_topic="clear_topic_state",
+    give="deliver",
+    hear="observe",
+    is_handing_on="is_delivering",
+    is_trusting="has_predicted_partition",
+    judge="update_evidence",
+    look_for_older="wake_delivery",
+    looks="claim_samples",
+    mark="sample_rates",
+    reread="rewind",
+    restart_counts="reset_counts",
+    restart_places="reset_positions",
+    weigh="measure_batches",
+)
 class TailContext:
     """The mutable state of one running tail, shared by its coordinator, readers and delivery task.
 
@@ -84,14 +102,14 @@ class TailContext:
         return self.spec.filter
 
     @property
-    def is_trusting(self) -> bool:
+    def has_predicted_partition(self) -> bool:
         """Return whether only the predicted partition of the search key is being read."""
         return self.evidence.partition is not None
 
     @property
     def is_guess_unconfirmed(self) -> bool:
         """Return whether the skipped partitions will still be read unless the predicted partition has a match."""
-        if not (self.confirms_absence and self.is_trusting) or self.matched or len(self.order):
+        if not (self.confirms_absence and self.has_predicted_partition) or self.matched or len(self.order):
             return False
         skipped = (cursor for cursor in self.cursors.values() if not cursor.is_read)
         # Following from the end has nothing to catch up on, and is not worth the traffic of every partition.
@@ -104,24 +122,30 @@ class TailContext:
         if self.is_guess_unconfirmed and all(
             cursor.is_caught_up for cursor in self.cursors.values() if cursor.is_read
         ):
-            self.distrust(f"no match in partition {self.evidence.partition}, where the key was expected")
-            self.choose()
+            self.disable_prediction(
+                f"no match in partition {self.evidence.partition}, where the key was expected"
+            )
+            self.select_partitions()
 
-    def looks(self, records: int) -> int:
+    def claim_samples(self, records: int) -> int:
         """Return how many keys of a batch to sample, which is 0 unless a partition is predicted."""
-        return self.learner.looks(records) if self.learner is not None and self.is_trusting else 0
+        return (
+            self.learner.claim_samples(records)
+            if self.learner is not None and self.has_predicted_partition
+            else 0
+        )
 
-    def hear(self, partition: int, key: bytes | None) -> None:
+    def observe(self, partition: int, key: bytes | None) -> None:
         """Pass a sampled key to the learner, and drop the predicted partition if the key contradicts it."""
         if self.learner is None:
             return
-        self.learner.hear(partition, key)
-        if self.is_trusting and self.learner.is_contradicted:
-            self.judge()
+        self.learner.observe(partition, key)
+        if self.has_predicted_partition and self.learner.is_contradicted:
+            self.update_evidence()
             self.wake.set()
         self.is_dirty = True
 
-    def judge(self) -> None:
+    def update_evidence(self) -> None:
         """Recompute which partition, if any, is predicted to hold the key that the filter searches for."""
         self.is_dirty = True
         key = self.filter.exact_key
@@ -137,21 +161,21 @@ class TailContext:
             evidence = replace(evidence, partition=None, why_all=reason or "all partitions were requested")
         self.evidence = evidence
 
-    def distrust(self, why: str) -> None:
+    def disable_prediction(self, why: str) -> None:
         """Stop predicting the key's partition, so that all partitions are read regardless of the samples."""
         self.why_distrusted, self.learner = why, None
-        self.judge()
+        self.update_evidence()
 
-    def restart_counts(self, looked_through: int) -> None:
+    def reset_counts(self, looked_through: int) -> None:
         """Reset the counters after a change of filter or start. `looked_through` counts the refiltered records."""
         self.seen, self.matched = looked_through, self.receiver.shown
         self.filter_revision += 1
         self.is_dirty = True
 
-    def restart_places(self) -> None:
+    def reset_positions(self) -> None:
         """Discard in-flight work and clear every partition's position, so that start offsets are looked up again."""
         self.generation += 1
-        self.order.look_through(None)
+        self.order.refilter(None)
         self.stopped = self.sentence = self.error = None
         self._notes = []
         self.lost = 0
@@ -167,19 +191,19 @@ class TailContext:
         cursors = (cursor for cursor in self.cursors.values() if cursor.is_read)
         return sum((cursor.position or 0) - (cursor.start or 0) for cursor in cursors)
 
-    def reread(self) -> None:
+    def rewind(self) -> None:
         """Discard in-flight work and move every partition back to its start offset, for a new filter."""
         self.generation += 1
-        self.order.look_through(None)
+        self.order.refilter(None)
         for cursor in self.cursors.values():
             cursor.position, cursor.last_epoch, cursor.pending_from = cursor.start, -1, None
         self.wake.set()
 
-    def forget_topic(self) -> None:
+    def clear_topic_state(self) -> None:
         """Discard the topic ID, cursors and samples, because the topic may have been recreated."""
         self.topic_id = self.learner = self.why_distrusted = None
         self.cursors.clear()
-        self.judge()
+        self.update_evidence()
 
     def reader(self, pool: BrokerPool, *, read_committed: bool) -> PartitionReader:
         """Return a reader for auxiliary reads, initialized with the leaders that the tail knows."""
@@ -192,11 +216,11 @@ class TailContext:
             KafkaClient(pool), topic, read_committed=read_committed, max_throttle_s=BRIEF_THROTTLE_S
         )
 
-    def choose(self) -> None:
+    def select_partitions(self) -> None:
         """Mark the partitions to read, according to the filter and the predicted partition."""
         predicted = self.evidence.partition
         for cursor in self.cursors.values():
-            cursor.is_read = self.filter.takes_partition(cursor.partition) and predicted in (
+            cursor.is_read = self.filter.includes_partition(cursor.partition) and predicted in (
                 None,
                 cursor.partition,
             )
@@ -212,7 +236,7 @@ class TailContext:
         if sentence not in self._notes:
             self.note(sentence)
 
-    def look_for_older(self) -> None:
+    def wake_delivery(self) -> None:
         """Wake the delivery task if records are waiting, because a partition has advanced."""
         if len(self.order):
             self.found.set()
@@ -229,18 +253,18 @@ class TailContext:
         self.budget.spend(count)
         self.is_dirty = True
 
-    def weigh(self, batches: Sequence[RecordBatch]) -> None:
+    def measure_batches(self, batches: Sequence[RecordBatch]) -> None:
         """Update the estimate of bytes per offset from consecutive fetched batches."""
         if batches:
             self._measured_bytes += batches[-1].end - batches[0].start
             self._measured_offsets += batches[-1].last_offset + 1 - batches[0].base_offset
 
     @property
-    def is_handing_on(self) -> bool:
+    def is_delivering(self) -> bool:
         """Return whether matched records have yet to reach the receiver."""
         return self._is_delivering or bool(len(self.order))
 
-    async def give(self, records: Sequence[Record]) -> None:
+    async def deliver(self, records: Sequence[Record]) -> None:
         """Pass matched records to the receiver up to the record limit, and end the tail when the limit is reached."""
         limit = self.spec.max_records
         if limit is not None:
@@ -291,7 +315,7 @@ class TailContext:
             records_per_s=self._record_meter.per_s(self._total_seen, now),
         )
 
-    def mark(self) -> bool:
+    def sample_rates(self) -> bool:
         """Sample the byte and record counters, and return whether the displayed rates need refreshing."""
         now = time.monotonic()
         before = self._byte_meter.per_s(self.bytes, now), self._record_meter.per_s(self._total_seen, now)
@@ -311,7 +335,7 @@ class TailContext:
             counts=counts,
             window=self.receiver.window(),
             evidence=self.evidence,
-            places=tuple(cursor.place(now) for _, cursor in sorted(self.cursors.items())),
+            places=tuple(cursor.snapshot(now) for _, cursor in sorted(self.cursors.items())),
             progress=self._progress(counts.records_per_s),
             notes=tuple(self._notes),
             stopped=self.stopped,
@@ -326,7 +350,7 @@ class TailContext:
         """
         is_first_match_pending = len(self.order) > 0 and not self.matched
         selected = [cursor for cursor in self.cursors.values() if cursor.is_read]
-        if self.is_trusting and not self.matched:
+        if self.has_predicted_partition and not self.matched:
             return False
         if not selected or self.lost or self.damaged or self.has_undecoded or is_first_match_pending:
             return False

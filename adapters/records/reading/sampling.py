@@ -13,6 +13,7 @@ from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.partitioning.learner import Learner
 from ktui.adapters.records.reading.run import TailContext
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _FETCH_BYTES: Final = 4_096
@@ -38,6 +39,7 @@ class _SamplePoint:
     is_tail: bool
 
 
+@method_aliases(take="sample")
 class Sampling:
     """A single pass that samples keys from all partitions for the partitioner learner.
 
@@ -55,7 +57,7 @@ class Sampling:
             _MIN_KEYS_PER_END, min(_MAX_KEYS_PER_END, _MAX_TOTAL_KEYS // max(1, 2 * len(run.cursors)))
         )
 
-    async def take(self) -> None:
+    async def sample(self) -> None:
         """Fetch samples and pass their keys to the learner, stopping early if throttled or if more is not worth
         the cost.
         """
@@ -103,7 +105,7 @@ class Sampling:
 
     def _observe_batches(self, point: _SamplePoint, data: bytes, batches: Sequence[RecordBatch]) -> None:
         """Pass a limited number of keys from the fetched batches to the learner."""
-        self._context.weigh(batches)
+        self._context.measure_batches(batches)
         remaining = self._keys_per_end
         for batch in reversed(batches) if point.is_tail else batches:
             self._records += max(1, batch.records)
@@ -111,7 +113,7 @@ class Sampling:
                 keys = self._extract_keys(data, batch, remaining)
                 remaining -= len(keys)
                 for key in keys:
-                    self._learner.hear(point.partition, key)
+                    self._learner.observe(point.partition, key)
 
     def _extract_keys(self, data: bytes, batch: RecordBatch, limit: int) -> list[bytes | None]:
         """Return the first keys of a batch, and flag the learner if they use a schema."""

@@ -30,11 +30,13 @@ from ktui.adapters.records.filters.needles import last_in
 from ktui.adapters.records.lazy_records import LazyRecords
 from ktui.adapters.records.record import TimestampType
 from ktui.adapters.typed.json_fields import NotYet
+from ktui.aliases import method_aliases
 
 _LARGE_RECORD_BYTES: Final = 2_000
 """The mean record size above which parsing, which skips over values, finds keys faster than a byte search."""
 
 
+@method_aliases(hear="observe", looks="claim_samples")
 class ScanFilter(Protocol):
     """The source of the current filter for a scan, and the receiver of its sampled keys.
 
@@ -44,10 +46,10 @@ class ScanFilter(Protocol):
     @property
     def filter(self) -> Filter: ...
 
-    def looks(self, records: int) -> int:
+    def claim_samples(self, records: int) -> int:
         """Return how many keys to sample from a batch of `records` records."""
 
-    def hear(self, partition: int, key: bytes | None) -> None:
+    def observe(self, partition: int, key: bytes | None) -> None:
         """Receive a sampled key and the partition it was found in."""
 
 
@@ -62,6 +64,7 @@ class ScanStep(NamedTuple):
     """A dependency that the caller must wait for before the next step."""
 
 
+@method_aliases(has_nothing_for="can_skip")
 @dataclass(slots=True)
 class ScanJob:
     """The batches of one partition from one fetch response, and the offset range to scan."""
@@ -83,16 +86,16 @@ class ScanJob:
         inside = batch.base_offset >= self.first and (self.stop is None or batch.last_offset < self.stop)
         return inside and batch.records != LEGACY
 
-    def has_nothing_for(self, wanted: Filter) -> bool:
+    def can_skip(self, wanted: Filter) -> bool:
         """Return whether a single byte search over all batches proves that no record matches."""
-        if not wanted.ways or not (self.is_whole(self.batches[0]) and self.is_whole(self.batches[-1])):
+        if not wanted.needle_sets or not (self.is_whole(self.batches[0]) and self.is_whole(self.batches[-1])):
             return False
         if any(batch.magic < 2 or batch.attributes & NOT_PLAIN for batch in self.batches):
             return False
         size = self.batches[-1].end - self.batches[0].start
         if _is_parsing_faster(wanted, size, sum(batch.records for batch in self.batches)):
             return False
-        return all(self._get_search(needles).is_in_none for needles in wanted.ways) and not any(
+        return all(self._get_search(needles).is_in_none for needles in wanted.needle_sets) and not any(
             _needs_schema_decoding(self.data, batch, None, wanted) for batch in self.batches
         )
 
@@ -106,7 +109,7 @@ class ScanJob:
 
 def scan(job: ScanJob, wish: ScanFilter) -> Iterator[ScanStep]:
     """Filter the batches of a job in offset order, yielding steps of at most a few thousand records."""
-    if job.has_nothing_for(wish.filter):
+    if job.can_skip(wish.filter):
         yield from _skip_job(job, wish)
         return
     for batch in job.batches:
@@ -126,9 +129,9 @@ def _skip_job(job: ScanJob, scan_filter: ScanFilter) -> Iterator[ScanStep]:
     seen = 0
     for batch in job.batches:
         try:
-            sample_count = scan_filter.looks(batch.records)
+            sample_count = scan_filter.claim_samples(batch.records)
             for key in first_keys(job.data, batch, None, sample_count) if sample_count else ():
-                scan_filter.hear(job.partition, key)
+                scan_filter.observe(job.partition, key)
             seen += batch.records
         except AdapterError as error:
             yield _error_step(job, error)
@@ -143,14 +146,14 @@ def _error_step(job: ScanJob, error: AdapterError) -> ScanStep:
 def _scan_batch(job: ScanJob, batch: RecordBatch, scan_filter: ScanFilter) -> Iterator[ScanStep]:
     """Yield the scan steps of one batch, skipping it if its timestamps or a byte search rule out a match."""
     record_filter, is_whole, body = scan_filter.filter, job.is_whole(batch), None
-    sample_count = scan_filter.looks(batch.records) if is_whole else 0
+    sample_count = scan_filter.claim_samples(batch.records) if is_whole else 0
     if is_whole and not sample_count and _is_outside_time_range(batch, record_filter):
         yield ScanStep(batch.records)
         return
-    if batch.magic > 1 and batch.codec and (sample_count or (is_whole and record_filter.ways)):
+    if batch.magic > 1 and batch.codec and (sample_count or (is_whole and record_filter.needle_sets)):
         body = body_of(job.data, batch)
     for key in first_keys(job.data, batch, body, sample_count) if sample_count else ():
-        scan_filter.hear(job.partition, key)
+        scan_filter.observe(job.partition, key)
     if is_whole and (
         _is_outside_time_range(batch, record_filter) or not _may_match(job, batch, record_filter, body)
     ):
@@ -184,7 +187,7 @@ def _filter_records(scan_filter: ScanFilter, raws: Sequence[Raw]) -> Generator[S
     while True:
         if record_filter is not scan_filter.filter:
             record_filter, matching, tested = scan_filter.filter, [], 0
-            if record_filter.takes_all:
+            if record_filter.matches_all:
                 return raws
         try:
             for raw in raws[tested:] if tested else raws:
@@ -217,16 +220,16 @@ def _is_outside_time_range(batch: RecordBatch, record_filter: Filter) -> bool:
 
 def _may_match(job: ScanJob, batch: RecordBatch, record_filter: Filter, body: bytes | None) -> bool:
     """Return False if a batch lacks bytes that every matching record contains, and True otherwise."""
-    if not record_filter.ways or _needs_schema_decoding(job.data, batch, body, record_filter):
+    if not record_filter.needle_sets or _needs_schema_decoding(job.data, batch, body, record_filter):
         return True
     if _is_parsing_faster(record_filter, _batch_size(batch, body), batch.records):
         return True
     if body is not None:
         return any(
             all(last_in(body, needle, 0, len(body)) >= 0 for needle in needles)
-            for needles in record_filter.ways
+            for needles in record_filter.needle_sets
         )
-    return any(job._get_search(needles).may_be_in(batch) for needles in record_filter.ways)
+    return any(job._get_search(needles).may_be_in(batch) for needles in record_filter.needle_sets)
 
 
 def _needs_schema_decoding(

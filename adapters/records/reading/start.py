@@ -170,7 +170,7 @@ class LiveTail:
         else:
             if self._requested_filter is wanted:
                 self._request_filter(wanted)
-        self._engine.tell_after_end()
+        self._engine.publish_if_stopped()
 
     def _set_filter(self, wanted: Filter) -> None:
         """Switch to a new filter.
@@ -185,24 +185,24 @@ class LiveTail:
         is_reread = (
             has_excluded and context.stopped is None and 0 < context.offsets_read <= _MAX_REREAD_OFFSETS
         )
-        waiting = context.order.look_through(None if is_reread else wanted)
+        waiting = context.order.refilter(None if is_reread else wanted)
         refiltered = waiting + context.receiver.restart(None if is_reread else wanted)
         if is_reread:
-            context.reread()
+            context.rewind()
             self._engine.abandon_all()
         elif has_excluded:
             context.note(
                 "Records excluded by the previous filter were not searched. Use :from to read them again."
             )
         context.spec = replace(context.spec, filter=wanted)
-        context.restart_counts(refiltered)
-        if wanted.looks_at_values and (unsure := context.receiver.unsure):
+        context.reset_counts(refiltered)
+        if wanted.inspects_values and (unsure := context.receiver.unsure):
             context.note(
                 f"Long values are truncated in memory, so {unsure:,} could not be searched in full. Use :from "
                 "to read them again."
             )
-        context.judge()
-        context.choose()
+        context.update_evidence()
+        context.select_partitions()
         context.wake.set()
 
     def _restart_from(self, start: Start) -> None:
@@ -213,13 +213,13 @@ class LiveTail:
             return
         context.spec = replace(context.spec, start=start)
         context.receiver.restart(None)
-        context.restart_counts(0)
-        context.restart_places()
+        context.reset_counts(0)
+        context.reset_positions()
         self._engine.abandon_all()
         if self._task is not None and self._task.done():
             self._pool = self._cluster.pool.sibling()
             self._lookup = lookup_of(self._pool, self._cluster, context.spec.topic)
-            self._engine.begin_again(self._pool, self._lookup)
+            self._engine.reset(self._pool, self._lookup)
             self.begin()
 
     def _set_reads_all_partitions(self, reads_all: bool) -> None:
@@ -228,8 +228,8 @@ class LiveTail:
         context.spec = replace(context.spec, reads_all_partitions=reads_all)
         if not reads_all and context.learner is not None and not context.learner.samples:
             context.learner = None
-        context.judge()
-        context.choose()
+        context.update_evidence()
+        context.select_partitions()
         context.wake.set()
 
     def _cancel_task(self) -> None:
@@ -240,7 +240,7 @@ class LiveTail:
         """Schedule a change on the event loop from any thread, and publish its result even if the tail has ended."""
         if not self._loop.is_closed():
             self._loop.call_soon_threadsafe(change)
-            self._loop.call_soon_threadsafe(self._engine.tell_after_end)
+            self._loop.call_soon_threadsafe(self._engine.publish_if_stopped)
 
 
 def look_around(
@@ -299,13 +299,13 @@ def fitting(registry: SchemaRegistry | None, run: TailContext) -> Callable[[Filt
         run.has_undecoded |= message != NO_JSON
         run.note_once(message)
 
-    if registry is None or not registry.may_know(topic):
-        return lambda wanted: wanted.reading_by(
+    if registry is None or not registry.may_have_schema(topic):
+        return lambda wanted: wanted.with_decoders(
             Fields(None, report_undecoded), Texts(keys_as_bytes(report_undecoded))
         )
     from ktui.adapters.records.decoding.json_values import JsonValues, KeyTexts, ValueTexts
 
-    has_keys, has_values = (registry.file_of(topic, part) is not None for part in RecordPart)
+    has_keys, has_values = (registry.find_file(topic, part) is not None for part in RecordPart)
     fields = Fields(JsonValues(registry, report_undecoded, topic), report_undecoded)
     texts = Texts(
         Keys(KeyTexts(registry, report_undecoded, topic), reads_all=has_keys),
@@ -313,7 +313,7 @@ def fitting(registry: SchemaRegistry | None, run: TailContext) -> Callable[[Filt
         has_keys,
         has_values,
     )
-    return lambda wanted: wanted.reading_by(fields, texts)
+    return lambda wanted: wanted.with_decoders(fields, texts)
 
 
 def lookup_of(pool: BrokerPool, cluster: TailedCluster, topic: str) -> Lookup:

@@ -14,6 +14,7 @@ from typing import Final
 from ktui.adapters.client.batches.compiled_reader import Raw
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.lazy_records import LazyRecords, MixedRecords, Origin, Size
+from ktui.aliases import method_aliases
 
 _SEGMENT_RECORDS: Final = 2_000
 """The number of records per partition that are merged in one step, so that the UI thread is not kept waiting."""
@@ -76,6 +77,7 @@ class _PartitionQueue:
         return taken
 
 
+@method_aliases(look_through="refilter", passed="advance")
 class TimeOrder:
     """A buffer that merges the records of several partitions by timestamp.
 
@@ -90,7 +92,7 @@ class TimeOrder:
         """Queue the next matched records of a partition."""
         self._queue_for(partition).add(records)
 
-    def passed(self, partition: int, time_ms: int) -> None:
+    def advance(self, partition: int, time_ms: int) -> None:
         """Record that a partition has been scanned up to a timestamp, with or without matches."""
         waiting = self._queue_for(partition)
         waiting.read_to = max(waiting.read_to, time_ms)
@@ -132,7 +134,7 @@ class TimeOrder:
         non_empty = [waiting for waiting in self._by_partition.values() if waiting.stretches]
         return [segment for waiting in non_empty if (segment := waiting.take(until)) is not None]
 
-    def look_through(self, wanted: Filter | None) -> int:
+    def refilter(self, wanted: Filter | None) -> int:
         """Keep only the waiting records that match a new filter, or none if it is None.
 
         Returns the number of records tested. Raises `NotYet` if the filter cannot run yet.
@@ -143,7 +145,7 @@ class TimeOrder:
         count = len(self)
         if count:
             retained = (
-                (index, old) for index, old in self._by_partition.items() if wanted.takes_partition(index)
+                (index, old) for index, old in self._by_partition.items() if wanted.includes_partition(index)
             )
             self._by_partition = {partition: _filter_queue(old, wanted) for partition, old in retained}
         return count

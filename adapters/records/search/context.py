@@ -14,6 +14,7 @@ from ktui.adapters.records.reading.time_order import MOST_HELD, TimeOrder
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_view import Counts, StopReason, TailProgress, TailSnapshot, TailState
+from ktui.aliases import method_aliases
 
 _MAX_HELD_TOTAL: Final = 4 * MOST_HELD
 _MAX_NOTES: Final = 20
@@ -21,6 +22,7 @@ _STATE_ORDER: Final = (TailState.STARTING, TailState.SAMPLING, TailState.READING
 _FAILURE_REASONS: Final = (StopReason.FAILED, StopReason.DELETED)
 
 
+@method_aliases(broken="failed_topics")
 class SearchContext(TailContext):
     """The state of a multi-topic search, which aggregates one `TailContext` per topic and has no partitions itself."""
 
@@ -38,7 +40,7 @@ class SearchContext(TailContext):
             topic.order = TimeOrder(min(MOST_HELD, _MAX_HELD_TOTAL // len(names)))
             self.topics[name] = topic
 
-    async def give(self, records: Sequence[Record]) -> None:
+    async def deliver(self, records: Sequence[Record]) -> None:
         """Deliver matched records up to the search's maximum, and count them per topic."""
         assert isinstance(records, MixedRecords)
         limit = self.spec.max_records
@@ -46,17 +48,17 @@ class SearchContext(TailContext):
         for name, count in Counter(accepted.topics()).items():
             self.topics[name].matched += count
             self.topics[name].is_dirty = True
-        await super().give(accepted)
+        await super().deliver(accepted)
 
     @property
-    def broken(self) -> list[TailContext]:
+    def failed_topics(self) -> list[TailContext]:
         """Return the contexts of the topics that could not be read to the end."""
         return [topic for topic in self.topics.values() if topic.stopped in _FAILURE_REASONS]
 
-    def mark(self) -> bool:
+    def sample_rates(self) -> bool:
         """Update each topic's rate measurements, and return whether any topic needs a new snapshot."""
         for topic in self.topics.values():
-            topic.is_dirty = topic.mark() or topic.is_dirty
+            topic.is_dirty = topic.sample_rates() or topic.is_dirty
         return any(topic.is_dirty for topic in self.topics.values())
 
     def view(self) -> TailSnapshot:

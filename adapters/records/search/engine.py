@@ -73,7 +73,7 @@ class Search:
         client = KafkaClient(self._pools[0], timeout_s=self._cluster.target.timeout_s, is_urgent=True)
         names = None if is_pattern(text) else words_of(text)
         raw = await client.on_any_broker(ApiKey.METADATA, lambda link: fetch_metadata(link, names))
-        response = await in_steps(MetadataDecoder().named(raw))
+        response = await in_steps(MetadataDecoder().decode_named(raw))
         with_errors = (name for name, code in response.topic_errors.items() if code not in NO_SUCH_TOPIC)
         try:
             return topics_of(text, {*(topic.name for topic in response.topics), *with_errors})
@@ -127,7 +127,7 @@ class Search:
 
     def _record_stop_reason(self) -> None:
         """Record why the search ended, based on how its topics ended, unless it has already stopped."""
-        context, failed = self.state, self.state.broken
+        context, failed = self.state, self.state.failed_topics
         if context.stopped is not None:
             return
         if not failed:
@@ -147,8 +147,8 @@ class Search:
         while True:
             for engine in self._engines:
                 if engine.state.is_dirty:
-                    engine.name_state()
-            if self.state.mark() or self.state.is_dirty:
+                    engine.update_state()
+            if self.state.sample_rates() or self.state.is_dirty:
                 self._publish_snapshot()
             await asyncio.sleep(_PUBLISH_INTERVAL_S)
 

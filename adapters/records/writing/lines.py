@@ -13,6 +13,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.exact_json import FieldTwice, parse_json
 from ktui.adapters.common.text_files import UTF_8_MARK, is_utf_16
 from ktui.adapters.records.writing.new_records import Header, NewRecord
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
@@ -43,6 +44,7 @@ _BASE64: Final = "base64"
 _KEEP_BYTES_HINT: Final = "or use --keep-bytes to write the bytes unchanged"
 
 
+@method_aliases(longest="max_line_bytes", record="parse_line")
 @frozen
 class TextLines:
     """A parser that turns each line of text into a record value.
@@ -61,13 +63,13 @@ class TextLines:
     null: bytes | None = None
     """The marker that represents a null key or value."""
 
-    def longest(self, largest_record: int) -> int:
+    def max_line_bytes(self, largest_record: int) -> int:
         """Return the length of the longest line that could yield a record of `largest_record` bytes."""
         if self.encoders is not None:
             return LONGEST_LINE
         return largest_record + len(self.separator or b"") + len(UTF_8_MARK) + len(b"\r")
 
-    def record(self, line: bytes, number: int) -> NewRecord | None:
+    def parse_line(self, line: bytes, number: int) -> NewRecord | None:
         """Parse a line into a record, or return None for a blank line where a key or JSON value is expected.
 
         Raises ConfigError if the separator is missing or the line cannot be encoded.
@@ -94,14 +96,15 @@ class TextLines:
         headers = self.headers
         if self.encoders is not None:
             try:
-                key = self.encoders.key_of_text(key)
-                value = None if value is None else self.encoders.value_of_line(value)
+                key = self.encoders.encode_key(key)
+                value = None if value is None else self.encoders.encode_value(value)
             except ValueError as error:
                 raise ConfigError(f"line {number}: {error}{_json_option_hint(text)}") from None
-            headers = self.encoders.headers_of(headers, key, value)
+            headers = self.encoders.with_schema_headers(headers, key, value)
         return NewRecord(value, key, headers, self.partition, number=number)
 
 
+@method_aliases(longest="max_line_bytes", record="parse_line")
 @frozen
 class JsonLines:
     """A parser for lines in the format of `ktui tail --json`, which skips blank lines.
@@ -117,12 +120,12 @@ class JsonLines:
     encoders: TopicEncoders | None = None
     """The schema encoders, if any. With them, keys and values may be any JSON."""
 
-    def longest(self, largest_record: int) -> int:
+    def max_line_bytes(self, largest_record: int) -> int:
         """Return the global line limit, because a line's `decoded` field can be many times the size of the record."""
         del largest_record
         return LONGEST_LINE
 
-    def record(self, line: bytes, number: int) -> NewRecord | None:
+    def parse_line(self, line: bytes, number: int) -> NewRecord | None:
         """Parse a JSON line into a record, or return None if it is blank. Raises ConfigError if the line is invalid."""
         line = _strip_file_markers(line, number)
         if not line.strip():
@@ -153,7 +156,7 @@ class JsonLines:
         key = self._encode_key(document, encoders, line_headers)
         headers = (*line_headers, *self.headers)
         if encoders is not None:
-            headers = encoders.headers_of(headers, key, value)
+            headers = encoders.with_schema_headers(headers, key, value)
         return NewRecord(
             value,
             key,
@@ -191,16 +194,16 @@ class JsonLines:
         """Return the bytes of the configured key or, if there is none, of the line's key."""
         if self.key is None:
             return _encode_part(document, RecordPart.KEY, encoders, headers)
-        return self.key if encoders is None else encoders.key_of_text(self.key)
+        return self.key if encoders is None else encoders.encode_key(self.key)
 
 
 def _encode_part(
     document: Mapping[str, Any], part: RecordPart, encoders: TopicEncoders | None, headers: tuple[Header, ...]
 ) -> bytes | None:
     """Return the bytes of a JSON line's key or value, encoded with its schema if there is one."""
-    encoder = None if encoders is None else encoders.of_part(part)
+    encoder = None if encoders is None else encoders.for_part(part)
     if encoder is not None:
-        return encoder.of_document(document, part, headers)
+        return encoder.encode_document(document, part, headers)
     return _json_to_bytes(document.get(part), f'"{part}"')
 
 

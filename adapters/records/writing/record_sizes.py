@@ -8,6 +8,7 @@ from ktui.adapters.client.batches.builder import BATCH_HEADER_BYTES, BatchBuilde
 from ktui.adapters.client.protocol.compression import MOST_INFLATED
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.records.writing.new_records import NewRecord, at_line
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 JAVA_LIMIT: Final = 1 << 20
@@ -25,6 +26,7 @@ class RecordTooLarge(RequestError):
         super().__init__(_MESSAGE_TOO_LARGE, "MESSAGE_TOO_LARGE", text)
 
 
+@method_aliases(refusal="too_large_error")
 @frozen
 class SizeLimit:
     """A limit on record size. Like the broker, it measures a record as a batch of its own."""
@@ -58,7 +60,7 @@ class SizeLimit:
                 f"{at_line(record.number)}a record of {size:,} bytes is too large{even}: {self.reason}"
             )
 
-    def refusal(self, number: int, what: str) -> RecordTooLarge:
+    def too_large_error(self, number: int, what: str) -> RecordTooLarge:
         """Return the error for input that is too large. `what` is a phrase such as "a line of 2,000,000 bytes"."""
         return RecordTooLarge(f"{at_line(number)}{what} is too large: {self.reason}")
 

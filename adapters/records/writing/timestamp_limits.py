@@ -25,7 +25,7 @@ class TimestampLimits:
     after: _Limit | None = None
 
     @staticmethod
-    def of(configs: Mapping[str, str]) -> TimestampLimits:
+    def from_configs(configs: Mapping[str, str]) -> TimestampLimits:
         """Read the limits from a topic's configs."""
         if configs.get("message.timestamp.type") == "LogAppendTime":
             return TimestampLimits()

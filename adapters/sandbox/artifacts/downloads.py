@@ -112,7 +112,7 @@ class _JarSource:
     context: Any
     maven_folder: Path
 
-    def take(self, jar: LockedJar) -> Path:
+    def resolve(self, jar: LockedJar) -> Path:
         """Return the path of a verified copy of the jar. Raises a network error or SandboxError on failure."""
         local_path = self.maven_folder / jar.path
         if jar.is_at(local_path):
@@ -129,7 +129,7 @@ def _download_jar(jar: LockedJar, source: _JarSource, folder: Path) -> None:
     """Fetch and verify one jar with retries, then move it into the cache atomically."""
     for pause_s in (*_RETRY_DELAYS_S, None):
         try:
-            path = source.take(jar)
+            path = source.resolve(jar)
         except (OSError, RuntimeError, SandboxError) as error:
             if pause_s is None:
                 raise SandboxError(f"cannot download {jar.coordinate}: {_first_line(error)}") from error

@@ -36,7 +36,7 @@ def make_connectors(data_dir: Path, state: SandboxState) -> None:
 
     Raises SandboxError if a worker rejects a request or does not respond.
     """
-    workers = state.of_role(Role.CONNECT)
+    workers = state.nodes_with_role(Role.CONNECT)
     if not workers or _request(workers[0].port, "GET", "/connectors"):
         return
     directory = connectors_folder(data_dir, state)

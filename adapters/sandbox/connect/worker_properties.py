@@ -54,9 +54,9 @@ def worker_properties(data_dir: Path, state: SandboxState, node: Node) -> str:
 
 def replicas_in(state: SandboxState) -> int:
     """Return the replication factor for Connect's topics: the number of brokers, up to three."""
-    return min(_MAX_REPLICAS, len(state.of_role(Role.BROKER)))
+    return min(_MAX_REPLICAS, len(state.nodes_with_role(Role.BROKER)))
 
 
 def connectors_folder(data_dir: Path, state: SandboxState) -> Path:
     """Return the directory of the files that connectors read and write. All workers share it."""
-    return data_folder(data_dir, state.of_role(Role.CONNECT)[0])
+    return data_folder(data_dir, state.nodes_with_role(Role.CONNECT)[0])

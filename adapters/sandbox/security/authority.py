@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.sandbox.errors import SandboxError
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 TIMEOUT_S: Final = 30
@@ -62,6 +63,7 @@ class Leaf:
     last_day: int = 3_650
 
 
+@method_aliases(make="create")
 class Authority:
     """A certificate authority that is stored in its own directory, which only its owner can read."""
 
@@ -69,7 +71,7 @@ class Authority:
         self._directory = folder
         self.certificate = folder / "authority.pem"
 
-    def make(self) -> None:
+    def create(self) -> None:
         """Create the CA's key and self-signed certificate. Raises SandboxError if openssl is missing or fails."""
         self._directory.mkdir(parents=True, exist_ok=True, mode=0o700)
         self._write_private_file("authority.cnf", _OPENSSL_CONFIG)

@@ -53,7 +53,7 @@ def prepare(data_dir: Path, state: SandboxState) -> None:
         return
     shutil.rmtree(directory, ignore_errors=True)
     authority = Authority(directory)
-    authority.make()
+    authority.create()
     for leaf in _CERTIFICATES:
         authority.issue(leaf)
     passwords = {name: secrets.token_urlsafe(12) for name in (ADMIN, GUEST)}
@@ -91,7 +91,9 @@ def ways_of(data_dir: Path, state: SandboxState) -> tuple[Way, ...]:
 
 def servers_of_listener(state: SandboxState, listener: str) -> str:
     """Return the addresses of one listener on all brokers, as `host:port,host:port`."""
-    return ",".join(f"{HOST}:{listens_on(state, node)[listener]}" for node in state.of_role(Role.BROKER))
+    return ",".join(
+        f"{HOST}:{listens_on(state, node)[listener]}" for node in state.nodes_with_role(Role.BROKER)
+    )
 
 
 def unsecured_token(subject: str, life_s: float) -> str:

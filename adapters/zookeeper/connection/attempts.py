@@ -19,12 +19,14 @@ from ktui.adapters.common.errors import ConnectFailed, ConnectStep, ZooKeeperFai
 from ktui.adapters.routes.route import HopFailed, Route
 from ktui.adapters.routes.sockets import without_delay
 from ktui.adapters.zookeeper.connection.read_ahead import ReadAhead
+from ktui.aliases import method_aliases
 
 _STEP_ORDER: Final = list(ConnectStep)
 CONNECT_S: Final = 3.0
 _VERSION: Final = re.compile(rb"Zookeeper version: (\d+)\.(\d+)")
 
 
+@method_aliases(under_way="timeout_error", version_of_peer="fetch_peer_version")
 class Attempts:
     """The progress and failures of one session's connection attempts.
 
@@ -57,7 +59,7 @@ class Attempts:
         )
         return ZooKeeperFailed(furthest.address, furthest.step, furthest.reason + suffix)
 
-    def under_way(self) -> ConnectFailed | None:
+    def timeout_error(self) -> ConnectFailed | None:
         """Return the error to report if the current attempt timed out now, or None if no attempt is in progress."""
         progress = self.progress
         if progress is None:
@@ -80,7 +82,7 @@ class Attempts:
         progress = self.progress
         if progress is not None:
             if self.via is not None:
-                error = self.via.explained(progress.address, error)
+                error = self.via.explain_error(progress.address, error)
             step = ConnectStep.CONNECT if isinstance(error, HopFailed) else progress.step
             reason = reason_of(error, step, is_tls=self.tls is not None)
             failure = ZooKeeperFailed(str(progress.address), step, reason)
@@ -102,7 +104,7 @@ class Attempts:
         is_refusal = progress is not None and progress.step is ConnectStep.PROTOCOL
         return is_refusal and since is not None and time.monotonic() > since + most_s
 
-    def version_of_peer(self) -> tuple[int, int] | None:
+    def fetch_peer_version(self) -> tuple[int, int] | None:
         """Query the last server reached for its major and minor version, or return None if unknown. This blocks."""
         return None if self.peer is None else server_version(*self.peer, self.tls, self.via)
 

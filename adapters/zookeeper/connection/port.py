@@ -10,6 +10,7 @@ from ktui.adapters.common.errors import ConnectFailed
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.wire import ZNode
 from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
+from ktui.aliases import method_aliases
 
 
 class SessionState(StrEnum):
@@ -26,6 +27,7 @@ class SessionState(StrEnum):
     """The session has ended permanently: it was closed, or authentication failed."""
 
 
+@method_aliases(under_way="timeout_error")
 class ZkSession(Protocol):
     """A read-only ZooKeeper session. Every read raises `NoResponseError` if there is no connection or it breaks.
 
@@ -44,7 +46,7 @@ class ZkSession(Protocol):
     def failed_rounds(self) -> int:
         """Return how many times all addresses have failed since the last connection."""
 
-    def under_way(self) -> ConnectFailed:
+    def timeout_error(self) -> ConnectFailed:
         """Return the error to report if the current connection attempt timed out now."""
 
     @property

@@ -8,6 +8,8 @@ from collections.abc import Sequence
 from select import POLLIN, POLLOUT, poll
 from typing import Any, Final
 
+from ktui.aliases import method_aliases
+
 PIECE: Final = 1 << 18
 LENGTH: Final = 4
 """The size of the length prefix before each frame."""
@@ -56,6 +58,7 @@ class ReadAhead:
         self._sock.close()
 
 
+@method_aliases(of="select")
 class Readiness:
     """A replacement for `select` that accounts for buffered data, for the one thread that reads frames.
 
@@ -66,7 +69,7 @@ class Readiness:
     def __init__(self) -> None:
         self._skipped_polls = 0
 
-    def of(
+    def select(
         self, readers: Sequence[Any], writers: Sequence[Any], timeout_s: float | None
     ) -> tuple[list[Any], list[Any]]:
         """Return the sockets that are ready to read and those ready to write. Buffered bytes count as readable."""

@@ -58,6 +58,7 @@ from ktui.adapters.zookeeper.connection.wire import (
 )
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl
+from ktui.aliases import method_aliases
 
 logging.getLogger("kazoo").addHandler(logging.NullHandler())
 logging.getLogger("kazoo").setLevel(logging.ERROR)  # Each failed attempt is already shown as a fault.
@@ -102,7 +103,7 @@ class _ThreadingHandler(SequentialThreadingHandler):  # type: ignore[misc]
         self, readers: Sockets, writers: Sockets, _: Sockets, timeout: float | None = None
     ) -> tuple[list[Any], list[Any], list[Any]]:
         """Return the ready sockets as kazoo's `select` does, with at most one system call."""
-        return (*self._readiness.of(readers, writers, timeout), [])
+        return (*self._readiness.select(readers, writers, timeout), [])
 
     def spawn(self, work: Callable[..., object], *args: object, **kwargs: object) -> threading.Thread:
         """Start and return a daemon thread that runs `work` and logs any exception."""
@@ -208,6 +209,7 @@ def _create_client(
     return client
 
 
+@method_aliases(under_way="timeout_error")
 class KazooSession(Reads):
     """A `ZkSession` implemented with kazoo. Create and use it on a single event loop."""
 
@@ -281,10 +283,10 @@ class KazooSession(Reads):
         progress = self._attempts.progress
         return progress.since if progress else self._started_at
 
-    def under_way(self) -> ConnectFailed:
+    def timeout_error(self) -> ConnectFailed:
         """Return the error to report if the current connection attempt timed out now."""
         no_response = ZooKeeperFailed(str(self._ensemble), ConnectStep.CONNECT, "no response")
-        return self._attempts.under_way() or no_response
+        return self._attempts.timeout_error() or no_response
 
     def _forward_kazoo_state(self, state: str) -> None:
         """Pass a state change from kazoo's threads to the event loop."""
@@ -341,7 +343,7 @@ class KazooSession(Reads):
         peer = self._attempts.peer
         if peer is None or self._was_unsupported:
             return False
-        version = await daemon_thread.start(self._attempts.version_of_peer, "zookeeper srvr")
+        version = await daemon_thread.start(self._attempts.fetch_peer_version, "zookeeper srvr")
         if isinstance(version, tuple):
             return version >= MULTI_READ_SINCE
         (_, port), name = peer

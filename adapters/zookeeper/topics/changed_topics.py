@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from ktui.adapters.zookeeper.decode import TOPICS
+from ktui.aliases import method_aliases
 
 _TOPIC_DEPTH: Final = TOPICS.count("/") + 1
 _STATE_DEPTH: Final = _TOPIC_DEPTH + 3
@@ -13,6 +14,7 @@ _STATE_DEPTH: Final = _TOPIC_DEPTH + 3
 _MAX_PARTITION_DIGITS: Final = 9
 
 
+@method_aliases(note="add_path")
 class ChangedTopics:
     """The partitions whose state has changed, by topic. An empty set means that only the topic's znode changed.
 
@@ -25,7 +27,7 @@ class ChangedTopics:
     def __bool__(self) -> bool:
         return bool(self._partitions)
 
-    def note(self, path: str) -> bool:
+    def add_path(self, path: str) -> bool:
         """Record a changed path, and return whether it is a topic or partition state that must be read."""
         slashes = path.count("/")
         if not path.startswith(TOPICS) or slashes not in (_TOPIC_DEPTH, _STATE_DEPTH):

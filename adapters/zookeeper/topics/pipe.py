@@ -8,11 +8,13 @@ from typing import Final
 
 from ktui.adapters.zookeeper.connection.port import ZkSession
 from ktui.adapters.zookeeper.topics.topic_records import NodesQuestion
+from ktui.aliases import method_aliases
 
 MOST: Final = 3
 """The limit of concurrent requests. The server works while ktui decodes, and brokers' requests never wait long."""
 
 
+@method_aliases(answer="receive", ask="send")
 class Pipe:
     """A queue of in-flight bulk reads, for one session and one task.
 
@@ -30,13 +32,13 @@ class Pipe:
     def is_full(self) -> bool:
         return len(self._in_flight) >= MOST
 
-    async def ask(self, question: NodesQuestion) -> None:
+    async def send(self, question: NodesQuestion) -> None:
         """Send a request without waiting for its response. The caller must ensure that the pipeline is not full."""
         task = asyncio.create_task(self._session.read_many(question.paths()))
         self._in_flight.append((question, task))
         await asyncio.sleep(0)  # Send it now, before handling responses that may have arrived already.
 
-    async def answer(self) -> tuple[NodesQuestion, bytes]:
+    async def receive(self) -> tuple[NodesQuestion, bytes]:
         """Wait for the oldest request, and return it with its response. Raises NoResponseError if the
         connection breaks.
         """

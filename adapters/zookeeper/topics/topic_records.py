@@ -11,6 +11,7 @@ from ktui.adapters.cluster.partitions import count
 from ktui.adapters.zookeeper.decode import TOPICS
 from ktui.adapters.zookeeper.interned import Interned
 from ktui.adapters.zookeeper.topics.topic_nodes import INTERNAL_TOPICS
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 NODES_AT_ONCE: Final = 2_000
@@ -56,6 +57,7 @@ class KnownTopic:
         )
 
 
+@method_aliases(changed="invalidate")
 @dataclass(slots=True, eq=False)
 class NodeGroup:
     """A group of topics that are read with one request, or a single large topic that needs several."""
@@ -67,7 +69,7 @@ class NodeGroup:
     is_due: bool = True
     """Whether the group has not been read since its topics changed."""
 
-    def changed(self) -> None:
+    def invalidate(self) -> None:
         """Clear the response hashes and mark the group as due, after its topics or partition counts changed."""
         self.hashes.clear()
         self.is_due = True

@@ -30,6 +30,7 @@ from ktui.adapters.zookeeper.topics.topic_records import (
     TopicSpan,
     packed,
 )
+from ktui.aliases import method_aliases
 
 _MISSING: Final = [
     array("i", [value]).tobytes() for value in (NOT_LOADED, NOT_LOADED, EMPTY, EMPTY, EMPTY, -1)
@@ -53,6 +54,13 @@ class ReadOutcome:
     """The partitions that were not requested because their topic grew or was recreated."""
 
 
+@method_aliases(
+    questions="all_requests",
+    questions_for="requests_for_topics",
+    questions_of="requests_for_partitions",
+    take="apply_response",
+    unread="due_requests",
+)
 class TopicStore:
     """A cache of all topics by name, which builds bulk read requests and applies their responses."""
 
@@ -110,12 +118,12 @@ class TopicStore:
 
     # -- requests ---------------------------------------------------------------------------------------
 
-    def questions(self) -> Iterator[NodesQuestion]:
+    def all_requests(self) -> Iterator[NodesQuestion]:
         """Yield the requests that read every topic. Topics may be added or removed during iteration."""
         for group in list(self._groups):
             yield from self._group_requests(group)
 
-    def unread(self, *, with_last: bool = True) -> Iterator[NodesQuestion]:
+    def due_requests(self, *, with_last: bool = True) -> Iterator[NodesQuestion]:
         """Yield the requests for the groups that have not been read since their topics changed.
 
         Set `with_last` to False to skip the last group, which may still be filling.
@@ -123,7 +131,7 @@ class TopicStore:
         for group in [group for group in self._groups[: None if with_last else -1] if group.is_due]:
             yield from self._group_requests(group)
 
-    def questions_for(self, names: Iterable[str], most_nodes: int) -> Iterator[NodesQuestion]:
+    def requests_for_topics(self, names: Iterable[str], most_nodes: int) -> Iterator[NodesQuestion]:
         """Yield requests for all partitions of the named topics, up to `most_nodes` znodes in total."""
         spans: list[TopicSpan] = []
         for record in filter(None, map(self._records.get, names)):
@@ -135,7 +143,7 @@ class TopicStore:
                 spans.append(TopicSpan(record, rows, start == 0))
         yield from packed(spans)
 
-    def questions_of(self, rows: Mapping[str, Set[int]]) -> Iterator[NodesQuestion]:
+    def requests_for_partitions(self, rows: Mapping[str, Set[int]]) -> Iterator[NodesQuestion]:
         """Yield requests for specific partitions, given by topic name.
 
         Each topic's znode is read too, to detect whether the topic was recreated.
@@ -170,7 +178,7 @@ class TopicStore:
             self._groups.append(group)
         group.records.append(record)
         group.nodes += nodes
-        group.changed()
+        group.invalidate()
         record.group = group
 
     def _remove_from_group(self, record: KnownTopic) -> None:
@@ -181,13 +189,13 @@ class TopicStore:
         record.group = None
         group.records.remove(record)
         group.nodes -= record.partitions + 1
-        group.changed()
+        group.invalidate()
         if not group.records:
             self._groups.remove(group)
 
     # -- responses --------------------------------------------------------------------------------------
 
-    def take(self, question: NodesQuestion, answer: bytes) -> ReadOutcome:
+    def apply_response(self, question: NodesQuestion, answer: bytes) -> ReadOutcome:
         """Apply a response to the store and return the changes. Raises ProtocolError if it does not match the
         request.
         """
@@ -273,7 +281,7 @@ class TopicStore:
         if group is None:
             return
         group.nodes += record.partitions - before
-        group.changed()
+        group.invalidate()
         if group.nodes > NODES_AT_ONCE and len(group.records) > 1:
             self._remove_from_group(record)
             self._add_to_group(record)

@@ -8,11 +8,13 @@ from typing import Final
 from ktui.adapters.cluster.events import TopicsReplaced, TopicState
 from ktui.adapters.zookeeper.fault_report import SourceReport, stamp
 from ktui.adapters.zookeeper.topics.topic_store import ReadOutcome
+from ktui.aliases import method_aliases
 
 SLICES: Final = 32
 """The limit of events per response. Each event has one timestamp, and a burst can change thousands of topics."""
 
 
+@method_aliases(tell="report", tell_of="report_outcome")
 class TopicTeller:
     """A reporter that emits `TopicsReplaced` events for the topics follower."""
 
@@ -29,27 +31,27 @@ class TopicTeller:
     def is_complete(self, is_complete: bool) -> None:
         if is_complete and not self._is_complete:
             self._is_complete = True
-            self._report.tell(TopicsReplaced(stamp(), (), is_complete=True))
+            self._report.emit(TopicsReplaced(stamp(), (), is_complete=True))
 
-    def tell(self, changed: Collection[TopicState] = (), removed: Collection[str] = ()) -> None:
+    def report(self, changed: Collection[TopicState] = (), removed: Collection[str] = ()) -> None:
         """Emit an event for changed and removed topics, without the time of the change."""
         if changed or removed:
             event = TopicsReplaced(stamp(), list(changed), list(removed), is_complete=self._is_complete)
-            self._report.tell(event)
+            self._report.emit(event)
 
-    def tell_of(self, outcome: ReadOutcome) -> None:
+    def report_outcome(self, outcome: ReadOutcome) -> None:
         """Emit events for the topics that a response changed, stamped with their write times.
 
         Events of the initial load have no write time, because those topics did not just change.
         """
         changed = outcome.changed
         if not self._is_complete:
-            self.tell(changed)
+            self.report(changed)
             return
         size = -(-len(changed) // SLICES) or 1
         for start in range(0, len(changed), size):
             zxid, written_at = outcome.written[start]
-            self._report.tell(
+            self._report.emit(
                 TopicsReplaced(
                     stamp(written_at, zxid if zxid >= 0 else None),
                     changed[start : start + size],

@@ -101,7 +101,7 @@ class TopicsFollower:
         if path in (TOPICS, DELETE_TOPICS):
             self._stale_lists.add(path)
             self._wake.set()
-        elif self._has_tree_watch and self._changed.note(path):
+        elif self._has_tree_watch and self._changed.add_path(path):
             self._wake.set()
 
     def hurry(self) -> None:
@@ -170,7 +170,7 @@ class TopicsFollower:
         if DELETE_TOPICS in self._stale_lists:
             self._stale_lists.discard(DELETE_TOPICS)
             deleting = await self._list_children(session, DELETE_TOPICS, "deletions", watch=True)
-            self._reporter.tell(self._store.mark_deleting(deleting or ()))
+            self._reporter.report(self._store.mark_deleting(deleting or ()))
 
     async def _list_children(
         self, session: ZkSession, path: str, fault_name: str, *, watch: bool
@@ -179,10 +179,10 @@ class TopicsFollower:
         try:
             names = await session.children(path, watch=watch)
         except AuthorizationError as error:
-            self._report.fault(fault_name, str(error))
+            self._report.set_fault(fault_name, str(error))
             return None
         is_missing = names is None and path == TOPICS
-        self._report.fault(
+        self._report.set_fault(
             fault_name,
             f"{path} does not exist, so no Kafka cluster is registered here" if is_missing else None,
         )
@@ -198,7 +198,7 @@ class TopicsFollower:
                     if time.monotonic() > pause_at:
                         await asyncio.sleep(0)
                         pause_at = time.monotonic() + STEP_S
-                for request in self._store.unread(with_last=is_last):
+                for request in self._store.due_requests(with_last=is_last):
                     await self._send_request(pipeline, request)
         await self._drain_pipeline(pipeline)
         if names:
@@ -207,7 +207,7 @@ class TopicsFollower:
     def _remove_topics(self, names: Collection[str]) -> None:
         """Remove deleted topics from the store and report them."""
         self._store.remove(names)
-        self._reporter.tell((), names)
+        self._reporter.report((), names)
 
     # -- watch events -----------------------------------------------------------------------------------
 
@@ -220,7 +220,7 @@ class TopicsFollower:
         await self._wait_for_members()
         self._changes_read_at = time.monotonic()
         rows = self._changed.take(MOST * NODES_AT_ONCE)
-        for request in self._store.questions_of(rows):
+        for request in self._store.requests_for_partitions(rows):
             await self._send_request(pipeline, request)
         await self._drain_pipeline(pipeline)
         await self._load_new_topics(session, pipeline, [name for name in rows if name not in self._store])
@@ -238,7 +238,7 @@ class TopicsFollower:
         if self._round is None:
             if now < self._round_at + period_s:
                 return self._round_at + period_s - now
-            self._round = self._store.questions()
+            self._round = self._store.all_requests()
             self._round_at = now
             self._stale_lists |= {TOPICS, DELETE_TOPICS} if self._has_tree_watch else set()
         request = next(self._round, None)
@@ -268,7 +268,7 @@ class TopicsFollower:
 
     def _report_unreadable(self) -> None:
         """Set or clear the fault that lists unreadable topic znodes."""
-        self._report.fault("topic nodes", listed(self._store.unreadable, "topic nodes"))
+        self._report.set_fault("topic nodes", listed(self._store.unreadable, "topic nodes"))
 
     async def _read_priority_topics(self, pipeline: Pipe) -> None:
         """Read the visible topics and those being created, if due, between the requests of a long full read."""
@@ -280,7 +280,7 @@ class TopicsFollower:
         unsettled = [name for name, reads_left in self._unsettled.items() if reads_left > 0]
         self._unsettled.update((name, self._unsettled[name] - 1) for name in unsettled)
         names = dict.fromkeys((*unsettled, *self.looked))
-        for request in self._store.questions_for(names, LOOK_NODES):
+        for request in self._store.requests_for_topics(names, LOOK_NODES):
             await self._send_request(pipeline, request)
         await self._drain_pipeline(pipeline)
 
@@ -295,26 +295,26 @@ class TopicsFollower:
     async def _send_request(self, pipeline: Pipe, request: NodesQuestion) -> None:
         """Send a request through the pipeline, first applying the oldest response if the pipeline is full."""
         if pipeline.is_full:
-            self._apply_response(*await pipeline.answer())
+            self._apply_response(*await pipeline.receive())
         for record, rows, with_node in request.spans:
             if with_node:
                 self._changed.drop(record.name, rows)
-        await pipeline.ask(request)
+        await pipeline.send(request)
 
     async def _drain_pipeline(self, pipeline: Pipe) -> None:
         """Wait for all in-flight responses and apply them."""
         while len(pipeline):
-            self._apply_response(*await pipeline.answer())
+            self._apply_response(*await pipeline.receive())
 
     def _apply_response(self, request: NodesQuestion, response: bytes) -> None:
         """Apply a response to the store, report the changes and schedule any follow-up reads."""
-        outcome = self._store.take(request, response)
+        outcome = self._store.apply_response(request, response)
         for record, _, _ in request.spans:
             if record.name in outcome.unsettled:
                 self._unsettled.setdefault(record.name, UNSETTLED_TIMES)
             else:
                 self._unsettled.pop(record.name, None)
-        self._reporter.tell_of(outcome)
+        self._reporter.report_outcome(outcome)
         if self._has_tree_watch:
             for name, rows in outcome.missing.items():
                 self._changed.add(name, rows)

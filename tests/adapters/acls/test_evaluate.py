@@ -52,7 +52,7 @@ def test_a_rule_for_somebody_else_closes_the_resource() -> None:
 def test_names_prefixes_and_wildcards(entry: AclEntry) -> None:
     told = may([entry], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders")
     assert (told.answer, told.decided_by) == (AccessAnswer.ALLOWED, (entry,))
-    assert entry.text in told.sentence
+    assert entry.text in told.explanation
 
 
 def test_a_prefix_that_is_a_star_and_a_name_that_is_one() -> None:
@@ -89,7 +89,7 @@ def test_hosts() -> None:
     denied = rule(AclOperation.READ, host="10.0.0.1", permission=Permission.DENY)
     told = may([rule(ALL), denied], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders")
     assert (told.answer, told.elsewhere) == (AccessAnswer.ALLOWED, (denied,))
-    assert "The result differs for some hosts" in told.sentence
+    assert "The result differs for some hosts" in told.explanation
 
 
 def test_every_operation_of_a_kind_is_judged() -> None:

@@ -65,7 +65,7 @@ def test_the_answer_is_unknown_only_if_cidr_support_decides_it(
     acls = [rule(READ, host=allow), rule(READ, host=deny, permission=Permission.DENY)]
     verdict = may(acls, ALICE, READ, ResourceKind.TOPIC, "orders", host="10.0.0.1", has_cidr=has_cidr)
     assert (verdict.answer, verdict_document(READ, verdict)["allowed"]) == (answer, allowed)
-    assert ("10.0.0.0/8" in verdict.sentence and "4.4" in verdict.sentence) is (allowed is None)
+    assert ("10.0.0.0/8" in verdict.explanation and "4.4" in verdict.explanation) is (allowed is None)
 
 
 @pytest.mark.parametrize("has_cidr", [True, False])

@@ -27,11 +27,11 @@ def told(*course: tuple[Sighting | str, int]) -> list[tuple[int, str]]:
     kept = json.dumps(book.document())
     for state, seconds in course:
         if state == RESTART:
-            book, now = AlertBook.of("prod", json.loads(kept)), now + seconds
+            book, now = AlertBook.from_document("prod", json.loads(kept)), now + seconds
             continue
         for _ in range(seconds):
             seen = [state] if isinstance(state, Sighting) else []
-            alerts = book.take(seen, (lambda *_: False) if state == UNKNOWN else (lambda *_: True), now)
+            alerts = book.update(seen, (lambda *_: False) if state == UNKNOWN else (lambda *_: True), now)
             news += [(now - BEGIN, f"{one.severity}{' over' if one.ends_at else ''}") for one in alerts]
             if book.is_changed:
                 kept, book.is_changed = json.dumps(book.document()), False
@@ -132,10 +132,10 @@ def test_restarts_change_nothing_but_seconds(seed: int) -> None:
 def test_an_ended_alert_stays_until_all_know_it_or_for_a_day() -> None:
     book = AlertBook("prod")
     for now in range(BEGIN, BEGIN + 200):
-        book.take([GONE] if now < BEGIN + 100 else [], lambda *_: True, now)
+        book.update([GONE] if now < BEGIN + 100 else [], lambda *_: True, now)
     (entry,) = book.entries
     entry.knows_end.add("one")
-    book.forget_told(["one", "other"], BEGIN + 200)
+    book.prune_delivered(["one", "other"], BEGIN + 200)
     assert book.entries == [entry]
-    book.forget_told(["one", "other"], BEGIN + 200 + OWED_S)
+    book.prune_delivered(["one", "other"], BEGIN + 200 + OWED_S)
     assert book.entries == []

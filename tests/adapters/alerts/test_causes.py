@@ -36,7 +36,7 @@ SILENT_WORKER = ConnectorsView(reason="No worker answers")
 def picture(
     snapshot: ClusterSnapshot, groups: GroupsView = EMPTY_GROUPS, connectors: ConnectorsView = NOT_ASKED
 ) -> ClusterPicture:
-    problems = ProblemWatch().look(snapshot, groups, connectors, now=NOW)
+    problems = ProblemWatch().check(snapshot, groups, connectors, now=NOW)
     return ClusterPicture(snapshot, groups=groups, connectors=connectors, problems=problems)
 
 

@@ -56,12 +56,12 @@ class Course:
         """These and no others, for long enough."""
         for _ in range(3):
             seen = [Sighting(key, key, "no-controller", Severity.RED, 30, {}) for key in keys]
-            self.book.take(seen, lambda *_: True, self._now)
+            self.book.update(seen, lambda *_: True, self._now)
             self._now += 60
 
     async def deliver(self, receiver: Receiver) -> None:
         """As a watcher that has just been started."""
-        self.book = AlertBook.of("prod", json.loads(json.dumps(self.book.document())))
+        self.book = AlertBook.from_document("prod", json.loads(json.dumps(self.book.document())))
         await Courier(receiver, self.book, lambda: None, lambda _: None).deliver()
 
 
@@ -201,7 +201,7 @@ async def test_a_resolved_alert_is_repeated_for_five_minutes_even_across_a_resta
         monkeypatch.setattr(
             courier, "time", SimpleNamespace(time=partial(float, now), monotonic=time.monotonic)
         )
-        course.book.forget_told([receiver.id], now)
+        course.book.prune_delivered([receiver.id], now)
         await course.deliver(receiver)
         posts.append(len(hook.posted))
     assert (posts, course.book.entries) == ([1, 2, 2], [])

@@ -94,7 +94,7 @@ def test_urgent_is_within_seven_days_or_later_where_a_life_is_short(
 )
 def test_it_is_told_in_words(left: float | None, words: str) -> None:
     life = Lifetime(NOW + DAY, NOW + 9 * DAY) if left is None else Lifetime(0.0, NOW + left)
-    assert life.sentence(NOW).startswith(words)
+    assert life.describe(NOW).startswith(words)
 
 
 def test_a_client_certificate_that_is_not_valid_yet_is_told_as_that(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -108,4 +108,4 @@ def test_a_client_certificate_that_is_not_valid_yet_is_told_as_that(monkeypatch:
     assert advice(step, reason).startswith("check this machine's clock, or use a certificate")
     life = lifetime_of_identity(security.tls)
     assert life is not None
-    assert not OwnCertificate(life).is_well
+    assert not OwnCertificate(life).is_ok

@@ -106,7 +106,7 @@ class FakeAdmin:
     async def identity(self) -> Identity:
         return Identity(self.cluster_id, self.mode, self.brokers, "broker 1 (one:9092)")
 
-    async def rights(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
+    async def authorized_operations(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
         return self.granted.get((kind, name))
 
     async def topic(self, name: str) -> TopicDescription | None:
@@ -114,10 +114,10 @@ class FakeAdmin:
             raise self.look_error
         return self.topics.get(name)
 
-    async def topics_named(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
+    async def describe_topics(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
         return {name: self.topics[name] for name in names if name in self.topics}
 
-    async def views(self, name: str) -> Sequence[TopicDescription | None]:
+    async def describe_on_brokers(self, name: str) -> Sequence[TopicDescription | None]:
         return [await self.topic(name), *self.other_views]
 
     async def overrides(self, name: str) -> Mapping[str, str] | None:

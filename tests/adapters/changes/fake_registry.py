@@ -30,7 +30,7 @@ class FakeRegistry(SubjectRegistry):
         """All that can be changed."""
         return self._texts, self._is_deleted, self._rules
 
-    def numbers(self, name: str, *, with_deleted: bool = False) -> tuple[int, ...]:
+    def version_numbers(self, name: str, *, with_deleted: bool = False) -> tuple[int, ...]:
         del name
         if self._is_deleted and not with_deleted:
             return ()
@@ -40,20 +40,20 @@ class FakeRegistry(SubjectRegistry):
         found = number or len(self._texts)
         return Version(name, found, found, "AVRO", self._texts[found - 1])
 
-    def referring(self, version: SubjectVersion) -> tuple[SubjectVersion, ...]:
+    def referenced_by(self, version: SubjectVersion) -> tuple[SubjectVersion, ...]:
         del version
         return ()
 
-    def rule(self, name: str, general_rule: str | None = None) -> str:
-        return self.own_rule(name) or general_rule or self.general_rule()
+    def effective_compatibility(self, name: str, general_rule: str | None = None) -> str:
+        return self.subject_compatibility(name) or general_rule or self.global_compatibility()
 
-    def own_rule(self, name: str) -> str | None:
+    def subject_compatibility(self, name: str) -> str | None:
         return self._rules.get(name)
 
-    def general_rule(self) -> str:
+    def global_compatibility(self) -> str:
         return self._rules[None] or "NONE"
 
-    def verdict(
+    def test_compatibility(
         self,
         name: str,
         text: str,
@@ -82,11 +82,11 @@ class FakeRegistry(SubjectRegistry):
         self._hear(name, text, kind, uses)
         self._texts.append(text)
 
-    def beside_rule(self, name: str) -> tuple[str, ...]:
+    def other_config_keys(self, name: str) -> tuple[str, ...]:
         del name
         return ()
 
-    def set_rule(self, name: str | None, rule: str | None) -> None:
+    def set_compatibility(self, name: str | None, rule: str | None) -> None:
         self._hear(name, rule)
         self._rules[name] = rule
 

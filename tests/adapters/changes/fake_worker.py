@@ -25,12 +25,12 @@ class FakeWorker(Worker):
         """None: there is no connector."""
         self._admin, self._state = admin, state
         self._values = {"connector.class": "S3Sink", "topics": "orders"}
-        self._offsets = {each.where: each for each in parse_offsets(["orders:0=42"])}
+        self._offsets = {each.partition_text: each for each in parse_offsets(["orders:0=42"])}
 
     @property
     def truth(self) -> object:
         """All that can be changed."""
-        return self._state, self._values, {where: each.told for where, each in self._offsets.items()}
+        return self._state, self._values, {where: each.offset_text for where, each in self._offsets.items()}
 
     async def cluster_id(self) -> str | None:
         return "cluster-a"
@@ -44,10 +44,10 @@ class FakeWorker(Worker):
     async def configuration(self, name: str) -> Configuration:
         return Configuration({key: Secret(value) for key, value in self._values.items()})
 
-    async def declared(self, values: Values) -> Configuration:
+    async def declared_passwords(self, values: Values) -> Configuration:
         return Configuration()
 
-    async def check(self, name: str, values: Values) -> tuple[Setting, ...]:
+    async def validate(self, name: str, values: Values) -> tuple[Setting, ...]:
         return ()
 
     async def offsets(self, name: str) -> tuple[SourceOffset, ...]:
@@ -64,7 +64,7 @@ class FakeWorker(Worker):
         if action == "/config":
             self._values = told
         elif action == "/offsets":
-            self._offsets |= {each.where: each for each in offsets_in(told)} if told else {}
+            self._offsets |= {each.partition_text: each for each in offsets_in(told)} if told else {}
             self._offsets = {} if not told else self._offsets
         is_gone = method == "DELETE" and not action
         self._state = None if is_gone else _AFTER.get(action, "RUNNING")

@@ -29,11 +29,11 @@ def die(*_: Any, **__: Any) -> Any:
 
 
 def before_the_gate(admin: FakeAdmin) -> None:
-    Guard.standing = die  # type: ignore[method-assign]
+    Guard.refusals = die  # type: ignore[method-assign]
 
 
 def before_the_intent(admin: FakeAdmin) -> None:
-    Audit.intent = die  # type: ignore[method-assign]
+    Audit.write_intent = die  # type: ignore[method-assign]
 
 
 def while_the_intent_is_flushed(admin: FakeAdmin) -> None:
@@ -58,7 +58,7 @@ def while_it_is_sent(admin: FakeAdmin) -> None:
 
 
 def before_the_result(admin: FakeAdmin) -> None:
-    Audit.result = die  # type: ignore[method-assign]
+    Audit.write_result = die  # type: ignore[method-assign]
 
 
 STEPS: dict[str, Callable[[FakeAdmin], None]] = {

@@ -27,7 +27,7 @@ async def end(lost: str | None, *told: int | None) -> Outcome:
         return now
 
     context = ApplyContext(FakeAdmin(), Patience(0.03, 0.001), 1.0, lambda progress: None)
-    is_seen = await context.sees(Proof(5, read))
+    is_seen = await context.wait_for_proof(Proof(5, read))
     return ended(Evidence(lost, is_seen, done="It is 5.", unknown="Is it?", unseen="Not yet."))
 
 
@@ -65,5 +65,5 @@ async def test_the_last_look_is_given_when_the_time_is_up() -> None:
         await asyncio.sleep(0)
         return seen[-1]
 
-    assert await Patience(10.0, 0.0).until(look, lambda number: number == 3) == 3
-    assert await Patience(0.0, 0.0).until(look, lambda number: False) == 4
+    assert await Patience(10.0, 0.0).poll_until(look, lambda number: number == 3) == 3
+    assert await Patience(0.0, 0.0).poll_until(look, lambda number: False) == 4

@@ -20,11 +20,14 @@ def asked(
 
 
 def names(guard: Guard, question: GuardedChange) -> list[GuardName]:
-    return [refusal.guard for refusal in guard.standing(question)]
+    return [refusal.guard for refusal in guard.refusals(question)]
 
 
 def test_nothing_in_the_way() -> None:
-    assert names(Guard.of(ConnectionConfig(expect_cluster_id="a", protected_topics=("pay*",))), asked()) == []
+    assert (
+        names(Guard.from_config(ConnectionConfig(expect_cluster_id="a", protected_topics=("pay*",))), asked())
+        == []
+    )
 
 
 @pytest.mark.parametrize("cluster_id", [None, "b"])

@@ -100,7 +100,7 @@ async def test_a_plan_is_complete_and_sends_nothing(gate: Gate) -> None:
     assert all((plan.request, plan.receiver, plan.undo))
     assert plan.command.startswith("ktui ")
     assert plan.subject.names or plan.subject.kind is SubjectKind.CLUSTER
-    assert gate.operation.needs(plan.change) or plan.subject.kind in WITHOUT_RIGHTS
+    assert gate.operation.required_permissions(plan.change) or plan.subject.kind in WITHOUT_RIGHTS
     json.dumps(gate.operation.parameters(plan, plan.change))
     assert gate.admin.sent == []
     assert phases(gate.paths) == []
@@ -178,7 +178,7 @@ async def test_a_topic_of_kafkas_own(gate: Gate) -> None:
 
 @WITH_RIGHTS
 async def test_a_right_that_is_known_to_be_missing(gate: Gate) -> None:
-    for need in gate.operation.needs((await gate.plan()).change):
+    for need in gate.operation.required_permissions((await gate.plan()).change):
         for right in need.any_of:
             gate.admin.granted[right.kind, right.name] = frozenset()
     operator = gate.operator()
@@ -189,7 +189,7 @@ async def test_a_right_that_is_known_to_be_missing(gate: Gate) -> None:
 
 @EVERY
 async def test_one_right_of_several_is_enough(gate: Gate) -> None:
-    for need in gate.operation.needs((await gate.plan()).change):
+    for need in gate.operation.required_permissions((await gate.plan()).change):
         for right in need.any_of[1:]:
             gate.admin.granted[right.kind, right.name] = frozenset()
         first = need.any_of[0]

@@ -176,7 +176,7 @@ async def test_brokers_that_do_not_answer_are_no_witnesses(
         return topic if broker == 2 else None
 
     monkeypatch.setattr(KafkaClient, "describe_topic", topic_at)
-    assert await BrokerAdmin(context.pool).views("a") == [topic, None]
+    assert await BrokerAdmin(context.pool).describe_on_brokers("a") == [topic, None]
 
 
 async def test_the_controller_is_the_first_witness(
@@ -193,7 +193,7 @@ async def test_the_controller_is_the_first_witness(
     monkeypatch.setattr(KafkaClient, "describe_topic", topic_at)
     monkeypatch.setattr(kafka_admin, "_MAX_BROKERS_CHECKED", 2)
     context.controllers = [3]
-    await BrokerAdmin(context.pool).views("a")
+    await BrokerAdmin(context.pool).describe_on_brokers("a")
     assert asked == [3, 1]
 
 
@@ -211,10 +211,10 @@ async def test_rights_on_a_group_are_asked_of_its_coordinator(
     monkeypatch.setattr(groups, "list_groups", groups_of)
     monkeypatch.setattr(kafka_admin, "group_operations", operations)
     admin = BrokerAdmin(context.pool)
-    told = await admin.rights(SubjectKind.GROUP, "billing")
+    told = await admin.authorized_operations(SubjectKind.GROUP, "billing")
     assert told == (None if kind is None else {AclOperation.READ})
     with pytest.raises(RequestError, match="Group other does not exist"):
-        await admin.rights(SubjectKind.GROUP, "other")
+        await admin.authorized_operations(SubjectKind.GROUP, "other")
 
 
 @pytest.mark.parametrize("told", [frozenset({AclOperation.DESCRIBE}), frozenset[AclOperation]()])
@@ -227,7 +227,7 @@ async def test_no_right_on_the_cluster_means_that_none_was_told(
         return ClusterDescription("cluster-a", (), tells_fenced=True, operations=told)
 
     monkeypatch.setattr(kafka_admin, "describe_cluster", described)
-    assert await BrokerAdmin(context.pool).rights(SubjectKind.CLUSTER, "") == (told or None)
+    assert await BrokerAdmin(context.pool).authorized_operations(SubjectKind.CLUSTER, "") == (told or None)
 
 
 async def test_a_missing_right_is_told_by_any_witness(
@@ -240,7 +240,7 @@ async def test_a_missing_right_is_told_by_any_witness(
 
     monkeypatch.setattr(KafkaClient, "describe_topic", topic_at)
     with pytest.raises(AuthorizationError):
-        await BrokerAdmin(context.pool).views("a")
+        await BrokerAdmin(context.pool).describe_on_brokers("a")
 
 
 def value(name: str, text: str | None, source: ConfigSource = ConfigSource.DEFAULT) -> ConfigValue:

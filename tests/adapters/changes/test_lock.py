@@ -7,16 +7,16 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 
 
 def test_production_starts_locked_unless_writes_are_allowed() -> None:
-    assert Lock.of(ConnectionConfig(environment="production")).is_locked
-    assert not Lock.of(ConnectionConfig(environment="production", allows_writes=True)).is_locked
-    assert not Lock.of(ConnectionConfig(environment="staging")).is_locked
+    assert Lock.from_config(ConnectionConfig(environment="production")).is_locked
+    assert not Lock.from_config(ConnectionConfig(environment="production", allows_writes=True)).is_locked
+    assert not Lock.from_config(ConnectionConfig(environment="staging")).is_locked
 
 
 @pytest.mark.parametrize(
     "word", ["Production", "PRODUCTION", " prod ", "Prd", "LIVE", "eu-prod", "prod_2", "EUprod", "usprd1"]
 )
 def test_production_is_known_however_it_is_written(word: str) -> None:
-    assert Lock.of(ConnectionConfig(environment=word)).is_locked
+    assert Lock.from_config(ConnectionConfig(environment=word)).is_locked
 
 
 @pytest.mark.parametrize(
@@ -34,24 +34,24 @@ def test_production_is_known_however_it_is_written(word: str) -> None:
     ],
 )
 def test_other_environments_are_not_locked(word: str | None) -> None:
-    assert not Lock.of(ConnectionConfig(environment=word)).is_locked
-    assert not Lock.of(ConnectionConfig()).is_locked
+    assert not Lock.from_config(ConnectionConfig(environment=word)).is_locked
+    assert not Lock.from_config(ConnectionConfig()).is_locked
 
 
 def test_unlocked_for_a_while() -> None:
     now = [100.0]
     lock = Lock(is_locked=True, monotonic=lambda: now[0])
-    assert (lock.is_locked, lock.left_s) == (True, None)
+    assert (lock.is_locked, lock.remaining_s) == (True, None)
     lock.unlock(60)
-    assert (lock.is_locked, lock.left_s) == (False, 60.0)
+    assert (lock.is_locked, lock.remaining_s) == (False, 60.0)
     now[0] += 59.9
     assert not lock.is_locked
     now[0] += 0.1
-    assert (lock.is_locked, lock.left_s) == (True, None)
+    assert (lock.is_locked, lock.remaining_s) == (True, None)
 
 
 def test_locked_at_once() -> None:
     lock = Lock(is_locked=False)
-    assert lock.left_s is None
+    assert lock.remaining_s is None
     lock.lock()
     assert lock.is_locked

@@ -130,7 +130,7 @@ async def test_an_interrupted_change_is_written_down(
 
 def test_what_is_told_of_an_interrupted_change_fits_how_far_it_was() -> None:
     spec = DeleteTopic("orders")
-    said = {stage: operation_of(spec).interrupted(spec, stage) for stage in ChangeStage}
+    said = {stage: operation_of(spec).interruption_message(spec, stage) for stage in ChangeStage}
     assert said[ChangeStage.CHECKING] == "Interrupted: orders was not deleted."
     unknown = "Interrupted before the response arrived. It is unknown whether orders was deleted."
     assert said[ChangeStage.SENT] == said[ChangeStage.LOST] == unknown

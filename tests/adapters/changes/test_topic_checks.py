@@ -26,7 +26,7 @@ class Brokers(FakeAdmin):
         self.looks = list(looks)
         self.requests = 0
 
-    async def views(self, name: str) -> Sequence[TopicDescription | None]:
+    async def describe_on_brokers(self, name: str) -> Sequence[TopicDescription | None]:
         self.requests += 1
         return self.looks.pop(0) if len(self.looks) > 1 else self.looks[0]
 
@@ -69,7 +69,7 @@ async def test_it_is_gone() -> None:
 
 async def test_what_may_not_be_seen_is_left_to_the_cluster() -> None:
     class Hidden(Brokers):
-        async def views(self, name: str) -> Sequence[TopicDescription | None]:
+        async def describe_on_brokers(self, name: str) -> Sequence[TopicDescription | None]:
             raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
 
     await still_the_same(Hidden([]), "orders", FIRST_ID, BRIEF)

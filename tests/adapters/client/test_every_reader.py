@@ -104,7 +104,7 @@ async def dead_letter_causes(wanted: Wanted) -> str | None:
 @reader
 async def dead_letter_original(wanted: Wanted) -> str | None:
     headers = tuple(connect_headers(TOPIC, 0, wanted.offset, "DataException", "bad"))
-    found = await Originals(wanted.admin).of(
+    found = await Originals(wanted.admin).fetch(
         letter_of(record(headers=headers)._replace(timestamp=2 * NOW_MS))
     )
     return found if isinstance(found, str) else FOUND if found.key == KEY else None
@@ -122,7 +122,7 @@ async def group_why(wanted: Wanted) -> str | None:
     facts = PartFacts(
         TOPIC, 0, committed=log.log_start, start=0, end=log.high_watermark, stable=log.last_stable
     )
-    (part,), unknown = await inspector.look(wanted.snapshot, [facts], None)
+    (part,), unknown = await inspector.inspect(wanted.snapshot, [facts], None)
     return (
         FOUND if part.unread and part.unread.key == KEY else " ".join(map(" ".join, unknown.items())) or None
     )
@@ -184,7 +184,7 @@ async def placed(wanted: Wanted, spec: TailSpec) -> TailContext:
 @reader
 async def key_sampling(wanted: Wanted) -> str | None:
     run, learner = await placed(wanted, TailSpec(TOPIC, Earliest())), Learner(1)
-    await Sampling(run, wanted.cluster.pool, learner).take()
+    await Sampling(run, wanted.cluster.pool, learner).sample()
     return FOUND if learner.samples else " ".join(run.view().notes) or None
 
 

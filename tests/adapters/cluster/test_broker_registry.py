@@ -15,12 +15,12 @@ def test_nobody_knows_since_when_a_broker_is_fenced_that_was_so_at_the_first_loo
     for now, state in enumerate(
         (BrokerState.MISSING, BrokerState.FENCED, BrokerState.UP, BrokerState.FENCED)
     ):
-        (seen,) = roll.call([broker(3, state)], {}, now)
+        (seen,) = roll.update([broker(3, state)], {}, now)
         told.append(seen.since)
     assert told == [None, None, 2, 3]
 
 
 def test_the_metadata_log_knows_since_when_one_is_away_that_was_so_at_the_first_look():
     roll, gone = BrokerRegistry(), broker(3, BrokerState.MISSING)
-    assert [seen.since for seen in roll.call([gone], {}, 100.0)] == [None], "the log is not read yet"
-    assert [seen.since for seen in roll.call([replace(gone, since=42.0)], {}, 101.0)] == [42.0]
+    assert [seen.since for seen in roll.update([gone], {}, 100.0)] == [None], "the log is not read yet"
+    assert [seen.since for seen in roll.update([replace(gone, since=42.0)], {}, 101.0)] == [42.0]

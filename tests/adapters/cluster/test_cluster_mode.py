@@ -34,7 +34,7 @@ def test_another_one_is_brought_to_the_same() -> None:
     ):  # fmt: skip
         snapshot = kinds.take(snapshot, event)
     again, other = ClusterSnapshot(), KindsTold()
-    for event in kinds.told(snapshot):
+    for event in kinds.to_events(snapshot):
         again = other.take(again, event)
     assert (again.mode, again.migration) == (Mode.MIGRATING, MIGRATION)
     again = other.take(again, told(SourceName.ZOOKEEPER, None))

@@ -56,7 +56,7 @@ def test_a_log_that_is_read_again_in_vain_leaves_what_brokers_said() -> None:
     reducer.apply([TopicsReplaced(stamp(source=LOG), [state("logged")], is_complete=True)])
     nothing_new = TopicsReplaced(stamp(), [], is_complete=True)
     assert names(reducer.apply([nothing_new])) == ["polled"]
-    assert names(Reducer.recalling(reducer.memory()).apply([nothing_new])) == ["polled"]
+    assert names(Reducer.from_checkpoint(reducer.checkpoint()).apply([nothing_new])) == ["polled"]
 
 
 def test_reassignments_that_were_polled_do_not_touch_what_the_log_says() -> None:

@@ -20,7 +20,7 @@ def test_nothing_has_happened_to_a_reducer_that_recalls() -> None:
     for batch in history(3):
         reducer.apply(batch)
     assert reducer.timeline.view.kept > 0
-    other = Reducer.recalling(reducer.memory())
+    other = Reducer.from_checkpoint(reducer.checkpoint())
     assert (other.timeline.view.kept, other.timeline.due) == (0, None)
     assert other.timeline.view.since == reducer.snapshot.taken_at
 
@@ -31,16 +31,16 @@ def test_another_reducer_goes_on_where_one_was(seed: int) -> None:
     reducer = Reducer()
     for batch in batches[: 10 + seed]:
         reducer.apply(batch)
-    other = Reducer.recalling(reducer.memory())
+    other = Reducer.from_checkpoint(reducer.checkpoint())
     assert picture(other.snapshot) == picture(reducer.snapshot)
     for batch in batches[10 + seed :]:
         assert picture(other.apply(batch)) == picture(reducer.apply(batch))
 
 
 def test_what_a_reducer_keeps_is_in_its_memory() -> None:
-    """A new field belongs into `Reducer.memory` and `Reducer.recalling`, and then in this list."""
+    """A new field belongs into `Reducer.checkpoint` and `Reducer.from_checkpoint`, and then in this list."""
     assert set(vars(Reducer())) == REMEMBERED | BEGUN_AGAIN | FOLLOWS
 
 
 def test_a_reducer_that_knows_nothing() -> None:
-    assert picture(Reducer.recalling(Reducer().memory()).snapshot) == picture(Reducer().snapshot)
+    assert picture(Reducer.from_checkpoint(Reducer().checkpoint()).snapshot) == picture(Reducer().snapshot)

@@ -12,7 +12,7 @@ def masked(
     rules: list[MaskRule], text: str, topic: str = "payments", part: RecordPart = RecordPart.VALUE
 ) -> str:
     form = TextForm.JSON if text[:1] in "{[" else TextForm.TEXT
-    return Masks(rules).applied(Reading(text, form), topic, part).text
+    return Masks(rules).apply(Reading(text, form), topic, part).text
 
 
 @pytest.mark.parametrize(
@@ -61,11 +61,11 @@ def test_masked_is_what_had_something_to_hide() -> None:
         ('{"card": {}, "id": 1}', False),
         ('{"card": {"number": 1}, "card": {}}', True),
     ):
-        reading = masks.applied(Reading(text, TextForm.JSON), "payments", RecordPart.VALUE)
+        reading = masks.apply(Reading(text, TextForm.JSON), "payments", RecordPart.VALUE)
         assert (reading.is_masked, reading.shows_bytes) == (is_masked, not is_masked)
         assert is_masked or reading.text == text
         assert "1}" not in reading.text or not is_masked
-    by_schema = masks.applied(Reading('{"id":1}', TextForm.PROTOBUF), "payments", RecordPart.VALUE)
+    by_schema = masks.apply(Reading('{"id":1}', TextForm.PROTOBUF), "payments", RecordPart.VALUE)
     assert (by_schema.is_masked, by_schema.shows_bytes) == (False, False)
 
 
@@ -81,4 +81,4 @@ def test_only_what_the_rule_is_about() -> None:
     assert masked([rule], "secret", part=RecordPart.KEY) == "***"
     assert masked([rule], "open") == "open"
     assert masked([rule], "open", topic="orders", part=RecordPart.KEY) == "open"
-    assert Masks([rule]).applied(NULL, "payments", RecordPart.KEY) is NULL
+    assert Masks([rule]).apply(NULL, "payments", RecordPart.KEY) is NULL

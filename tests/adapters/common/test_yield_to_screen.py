@@ -13,13 +13,13 @@ from tests.support.patience import PATIENCE_S
 
 def test_work_goes_on_at_once_where_no_screen_is() -> None:
     way = ScreenPriority()
-    assert list(way.before_each(range(3))) == [0, 1, 2]
+    assert list(way.iterate(range(3))) == [0, 1, 2]
 
 
 def test_work_waits_until_the_screen_is_done() -> None:
     way, done = ScreenPriority(), list[int]()
     way.is_taken = True
-    work = threading.Thread(target=lambda: done.extend(way.before_each(range(1))))
+    work = threading.Thread(target=lambda: done.extend(way.iterate(range(1))))
     work.start()
     assert done == []
     way.is_taken = False

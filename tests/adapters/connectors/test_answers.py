@@ -22,4 +22,4 @@ def test_which_topics_a_prefix_stands_for(kind: str, written: str, other: str) -
         "tasks": [],
     }
     connector = connector_in(info, status, frozenset(), "http://w:8083")
-    assert (connector.has(written), connector.has(other)) == (True, False)
+    assert (connector.uses_topic(written), connector.uses_topic(other)) == (True, False)

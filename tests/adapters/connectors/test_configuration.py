@@ -26,12 +26,12 @@ def revealed(found: Values) -> Mapping[str, str]:
 
 
 def test_what_is_given_as_it_was_shown_stays_as_it_is() -> None:
-    shown = {name: Secret(str(value)) for name, value in NOW.shown().items()}
+    shown = {name: Secret(str(value)) for name, value in NOW.masked().items()}
     assert revealed(shown) == {
         "db.password": "***", "url": "jdbc:pg://***@db/x?user=a&password=***", "pin": "***", "topics": "a",
     }  # fmt: skip
-    assert NOW.meant(shown) == NOW.values
-    assert revealed(NOW.changed(values(topics="b", db_password="new"), ["pin"])) == {
+    assert NOW.resolve_masked(shown) == NOW.values
+    assert revealed(NOW.with_changes(values(topics="b", db_password="new"), ["pin"])) == {
         "db.password": "new", "url": URL, "topics": "b",
     }  # fmt: skip
 
@@ -46,23 +46,23 @@ def test_what_is_given_as_it_was_shown_stays_as_it_is() -> None:
 )
 def test_stars_that_stand_for_nothing_known_are_refused(name: str, text: str) -> None:
     with pytest.raises(ConfigError, match=r"contains \*\*\*"):
-        NOW.meant(values(**{name: text}))
+        NOW.resolve_masked(values(**{name: text}))
 
 
 def test_a_secret_is_hidden_where_another_value_repeats_it() -> None:
-    assert REPEATED.shown()["command"] == "load --as me/*** --all"
-    assert revealed(REPEATED.meant(values(command="load --as me/*** --all")))["command"].endswith(
+    assert REPEATED.masked()["command"] == "load --as me/*** --all"
+    assert revealed(REPEATED.resolve_masked(values(command="load --as me/*** --all")))["command"].endswith(
         "hunter2 --all"
     )
     with pytest.raises(ConfigError, match=r"command contains \*\*\*"):
-        REPEATED.meant(values(command="load --as me/***"))
+        REPEATED.resolve_masked(values(command="load --as me/***"))
 
 
 def test_a_secret_is_hidden_where_a_new_value_repeats_it() -> None:
-    assert REPEATED.shown(values(command="load --as you/hunter2")) == {"command": "load --as you/***"}
+    assert REPEATED.masked(values(command="load --as you/hunter2")) == {"command": "load --as you/***"}
 
 
 def test_stars_that_are_meant_are_sent() -> None:
     """A transform that masks fields writes them."""
     stars = values(transforms_mask_replacement="***")
-    assert NOW.meant(stars) == stars
+    assert NOW.resolve_masked(stars) == stars

@@ -40,14 +40,14 @@ def members_of(pool: Pool) -> ConnectMembers:
 async def test_what_ran_on_a_dead_worker_waits_for_another() -> None:
     pool = Pool()
     members = members_of(pool)
-    assert await members.marked(FOUND) == FOUND
+    assert await members.mark_departed_workers(FOUND) == FOUND
     pool.broker.answers |= connect_group("one:8083")
-    lost, paused = await members.marked(FOUND)
+    lost, paused = await members.mark_departed_workers(FOUND)
     assert [task.state for task in lost.tasks] == ["RUNNING", "UNASSIGNED"]
     assert (lost.gone, lost.has_failed, lost.can_restart) == (("two:8083",), True, False)
     assert paused is FOUND[1]
     pool.broker.answers |= connect_group(state="PreparingRebalance")
-    assert (await members.marked(FOUND))[0].gone == ("two:8083",)
+    assert (await members.mark_departed_workers(FOUND))[0].gone == ("two:8083",)
     assert pool.asked == [ApiKey.LIST_GROUPS, *[ApiKey.DESCRIBE_GROUPS] * 3]
 
 
@@ -55,35 +55,35 @@ async def test_brokers_that_are_known_later_are_asked_then() -> None:
     pool, pictures = Pool(), [ClusterSnapshot(), SNAPSHOT]
     pool.broker.answers |= connect_group("one:8083")
     members = ConnectMembers(cast(Any, pool), lambda: pictures.pop(0))
-    assert await members.marked(FOUND) == FOUND
-    assert (await members.marked(FOUND))[0].gone == ("two:8083",)
+    assert await members.mark_departed_workers(FOUND) == FOUND
+    assert (await members.mark_departed_workers(FOUND))[0].gone == ("two:8083",)
 
 
 async def test_nothing_is_said_by_a_group_of_other_workers_or_by_none() -> None:
     pool = Pool()
     pool.broker.answers |= connect_group("elsewhere:8083")
-    assert await members_of(pool).marked(FOUND) == FOUND
+    assert await members_of(pool).mark_departed_workers(FOUND) == FOUND
     pool.broker.answers.clear()
-    assert await members_of(pool).marked(FOUND) == FOUND
+    assert await members_of(pool).mark_departed_workers(FOUND) == FOUND
 
 
 async def test_a_worker_that_is_gone_is_an_event_until_another_takes_over() -> None:
     pool, told = Pool(), ConnectorsTold()
     pool.broker.answers |= connect_group("one:8083")
-    assert list(told.follow(FOUND)) == []
-    (step,) = told.follow(await members_of(pool).marked(FOUND))
+    assert list(told.update(FOUND)) == []
+    (step,) = told.update(await members_of(pool).mark_departed_workers(FOUND))
     assert (step.state, step.cause) == (
         "FAILED",
         "its worker two:8083 is gone, and no other worker has taken over yet",
     )
-    (step,) = told.follow(FOUND)
+    (step,) = told.update(FOUND)
     assert (step.state, step.is_over) == ("RUNNING", True)
 
 
 async def test_a_worker_that_joins_while_its_group_does_not_tell_is_not_gone() -> None:
     pool = Pool()
     members = members_of(pool)
-    await members.marked(FOUND)
+    await members.mark_departed_workers(FOUND)
     pool.broker.answers |= connect_group(state="PreparingRebalance")
     moved = (Connector("a", "sink", "RUNNING", "three:8083", connect="http://one:8083"),)
-    assert await members.marked(moved) == moved
+    assert await members.mark_departed_workers(moved) == moved

@@ -9,7 +9,7 @@ from ktui.adapters.connectors.offsets import parse_offsets, with_typed
 def test_what_is_typed_counts_more_than_the_file() -> None:
     """Both would be sent, and the one that did not count would be waited for in vain."""
     file, typed = parse_offsets(["orders:0=5", "orders:1=6"]), parse_offsets(["orders:0=7"])
-    assert [(each.where, each.told) for each in with_typed(file, typed)] == [
+    assert [(each.partition_text, each.offset_text) for each in with_typed(file, typed)] == [
         ("orders:0", "7"),
         ("orders:1", "6"),
     ]

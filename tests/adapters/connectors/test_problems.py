@@ -60,9 +60,9 @@ def test_it_turns_red_although_nothing_new_is_told() -> None:
     lost = Connector("files", "sink", "UNASSIGNED", "w:8083", gone=("w:8083",), since=NOW)
     watch, view = ProblemWatch(), ConnectorsView((lost,))
     snapshot = ClusterSnapshot()
-    assert watch.look(snapshot, connectors=view, now=NOW + 10).by_key[KEY].severity is Severity.AMBER
+    assert watch.check(snapshot, connectors=view, now=NOW + 10).by_key[KEY].severity is Severity.AMBER
     assert watch.changes_at == NOW + RESTART_S
-    assert watch.look(snapshot, connectors=view, now=watch.changes_at).by_key[KEY].severity is Severity.RED
+    assert watch.check(snapshot, connectors=view, now=watch.changes_at).by_key[KEY].severity is Severity.RED
     assert watch.changes_at == inf
 
 

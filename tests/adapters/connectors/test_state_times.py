@@ -13,7 +13,7 @@ def sink(*states: str, trace: str | None = None) -> Connector:
 
 
 def since(times: StateTimes, found: Connector, now: float) -> list[float | None]:
-    (dated,) = times.dated([found], now)
+    (dated,) = times.observe([found], now)
     return [dated.since, *(task.since for task in dated.tasks)]
 
 
@@ -23,7 +23,7 @@ def test_a_change_is_dated_by_the_look_that_sees_it() -> None:
     assert since(times, sink("RUNNING", "FAILED"), 12) == [None, None, 12]
     assert since(times, sink("RUNNING", "FAILED"), 14) == [None, None, 12]
     assert since(times, sink("RUNNING", "FAILED", trace="anew"), 16) == [None, 16, 16]
-    assert times.dated([], 18) == ()
+    assert times.observe([], 18) == ()
     assert since(times, sink("RUNNING"), 20) == [20, 20]
 
 
@@ -32,7 +32,7 @@ def test_what_was_so_before_is_learned_and_what_changed_since_is_not() -> None:
     since(times, sink("FAILED", "RUNNING"), 10)
     since(times, sink("FAILED", "FAILED"), 12)
     times.learn({("a", 0): 3.0, ("a", 1): 4.0, ("gone", None): 5.0})
-    (dated,) = times.dated([sink("FAILED", "FAILED")], 14)
+    (dated,) = times.observe([sink("FAILED", "FAILED")], 14)
     assert [task.since for task in dated.tasks] == [3, 12]
     assert dated.worst_since == 3
 

@@ -16,7 +16,7 @@ from ktui.adapters.connectors.topic_pattern import TopicPattern, topic_pattern
 )
 def test_all_of_a_name_has_to_fit(source: str, taken: str, other: str) -> None:
     pattern = TopicPattern(source)
-    assert (pattern.takes(taken), pattern.takes(other)) == (True, False)
+    assert (pattern.matches(taken), pattern.matches(other)) == (True, False)
 
 
 def test_what_only_java_understands_is_not_used() -> None:
@@ -26,12 +26,12 @@ def test_what_only_java_understands_is_not_used() -> None:
 def test_a_name_that_does_not_fit_is_told_at_once() -> None:
     """`re` alone would try for hours, and nothing can interrupt it."""
     pattern = TopicPattern(r"(\w+\.?)+-events")
-    assert pattern.takes("orders-events")
-    assert not pattern.takes("a_name_of_more_than_forty_letters_that_does_not_fit")
+    assert pattern.matches("orders-events")
+    assert not pattern.matches("a_name_of_more_than_forty_letters_that_does_not_fit")
 
 
 def test_an_expression_that_takes_too_long_is_given_up_for_all_names() -> None:
     pattern = TopicPattern("(a|a)+-events")
-    assert pattern.takes("a-events")
-    assert not pattern.takes(f"{'a' * 60}-events-old")
-    assert not pattern.takes("a-events")
+    assert pattern.matches("a-events")
+    assert not pattern.matches(f"{'a' * 60}-events-old")
+    assert not pattern.matches("a-events")

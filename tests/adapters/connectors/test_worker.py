@@ -172,7 +172,7 @@ async def test_a_rebalance_that_is_over_in_a_moment_stops_nobody(stub: StubWorke
 async def test_a_class_that_the_worker_does_not_have_is_told_at_its_setting(stub: StubWorker) -> None:
     said = "Failed to find any class that implements Connector and which name matches Nope, available are: …"
     stub.refuses["PUT"] = (500, {"message": said})
-    (found,) = await client(stub.url).check("a", {"connector.class": Secret("Nope")})
+    (found,) = await client(stub.url).validate("a", {"connector.class": Secret("Nope")})
     complaint = "this class is not installed on the worker. Installed classes: S3Sink."
     assert (found.name, found.complaint) == ("connector.class", complaint)
 

@@ -24,7 +24,7 @@ def test_targets_survive_a_rewrite(tmp_path: Path) -> None:
         journal.end(is_stored=True)
     journal.begin(Batch((IDS[5],), None, ("c",)))
     assert read_journal(path).by_target == {"a": {IDS[0], IDS[1], IDS[3]}, "b": {IDS[1], IDS[2]}}
-    Journal(path).renew({0: 2})
+    Journal(path).compact({0: 2})
     sent = read_journal(path)
     assert (sent.letters, sent.by_target) == (set(IDS[2:4]), {"a": {IDS[3]}, "b": {IDS[2]}})
     assert sent.last == Batch((IDS[5],), None, ("c",))
@@ -37,7 +37,7 @@ def test_format_1_is_read_whole_and_survives_a_rewrite(tmp_path: Path) -> None:
         sent = read_journal(path)
         assert (sent.letters, sent.by_target) == (set(IDS[:3]), {None: set(IDS[:3])})
         assert sent.last == Batch(tuple(IDS[3:5]), Written("orders", 1, 1, 7))
-        Journal(path).renew({})
+        Journal(path).compact({})
 
 
 @pytest.mark.parametrize("targets", ['[["a",2]]', '[["a",2],["b",-1]]', '"a"', '[["a","1"]]'])

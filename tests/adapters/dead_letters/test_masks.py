@@ -35,7 +35,7 @@ def test_the_rules_of_each_topic_that_it_went_through(topic: str, origins: list[
     for headers_of in (connect_headers, spring_headers, quarkus_headers):
         headers = tuple(header for origin in origins for header in headers_of(origin, 0, 1, "X", "no"))
         letter = record(topic=topic, value=ORDER, headers=headers)
-        assert DECODER.part_of(letter, RecordPart.VALUE).text == shown
+        assert DECODER.read_part(letter, RecordPart.VALUE).text == shown
         assert json.loads(record_json.record_line(letter, DECODER))["value"] == shown
         assert tail_text.record_line(letter, None, DECODER).endswith(f"  {shown}\n")
 
@@ -47,7 +47,7 @@ async def test_a_copy_of_the_value_in_a_header() -> None:
     assert json.loads(line)["masked"] == ["value"]
     draft = await draft_of(letter, DECODER, None)
     assert "4111" not in line + tail_text.record_line(letter, None, DECODER) + draft.texts["headers"]
-    again = draft.edited(draft.texts).record
+    again = draft.apply_edits(draft.texts).record
     assert again is not None
     assert again.headers == headers
 

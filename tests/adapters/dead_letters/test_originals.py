@@ -18,18 +18,18 @@ from tests.adapters.changes.little_letters import DLQ, with_letters
 )
 async def test_an_original_behind_an_open_transaction_is_not_gone(is_open: bool, why: str) -> None:
     little = with_letters(FakeAdmin(), 1)
-    (record,) = await (await TopicLog.of(little.admin, DLQ)).newest(1)
+    (record,) = await (await TopicLog.open(little.admin, DLQ)).newest(1)
     if is_open:
         little.put(("orders", 0), b"k0", b"v0")
         little.logs["orders", 0][0].state = "open"
     originals = Originals(little.admin)
-    assert [await originals.of(letter_of(record)) for _ in range(2)] == [why, why]
+    assert [await originals.fetch(letter_of(record)) for _ in range(2)] == [why, why]
 
 
 async def test_missing_originals_do_not_cost_a_fetch_each() -> None:
     little = with_letters(FakeAdmin(), 20)
-    records = await (await TopicLog.of(little.admin, DLQ)).newest(20)
+    records = await (await TopicLog.open(little.admin, DLQ)).newest(20)
     little.admin.link.sent.clear()
     originals = Originals(little.admin)
-    assert {await originals.of(letter_of(record)) for record in records} == {GONE}
+    assert {await originals.fetch(letter_of(record)) for record in records} == {GONE}
     assert sum(api is ApiKey.FETCH for api, _ in little.admin.link.sent) == 1

@@ -53,7 +53,7 @@ def test_an_alert_does_not_resolve_while_the_partition_is_offline() -> None:
 def test_groups_are_unknown_while_a_partition_is_offline() -> None:
     watch, groups = ProblemWatch(), view(listed("billing"))
     for leader, is_unknown in ((2, False), (-1, True), (2, False)):
-        found = watch.look(with_offsets(small(), leader), groups, now=NOW)
+        found = watch.check(with_offsets(small(), leader), groups, now=NOW)
         assert ("groups" in found.not_known) is is_unknown
 
 
@@ -66,7 +66,7 @@ async def test_the_group_is_kept_until_its_partition_is_back(
     one, two = Coordinator([STORED_ONLINE]), Coordinator([STORED_OFFLINE])
     async with watching(one, two) as watch:
         healthy = broken = watch.snapshot()
-        watch.look_at(Wanted(has_list=True, groups=frozenset({STORED_OFFLINE})))
+        watch.set_interest(Wanted(has_list=True, groups=frozenset({STORED_OFFLINE})))
         await until(lambda: watch.view.is_listed and STORED_OFFLINE in watch.view.details)
         if "missing" in cause:
             first, second = healthy.brokers

@@ -182,14 +182,14 @@ def test_the_first_unread_record_is_asked_for_once_while_the_group_stands_still(
     now = time.monotonic()
     take_ends(book, "g", {("t", 0): (10, now - 1), ("t", 1): (10, now - 1)})
     place = PartitionOffset("t", 0, 5)
-    assert book.ask_records(["g"]) == {place}
+    assert book.offsets_to_fetch(["g"]) == {place}
     written_ms = round(1_000 * (time.time() - 90))
     book.take_records(["g"], {place: FirstRecord(5, written_ms, 10)})
     detail = book.view.details["g"]
     assert detail.behind_s == pytest.approx(90, abs=2)
     assert [part.behind_s for part in detail.parts or ()] == [detail.behind_s, 0.0]
     take_ends(book, "g", {("t", 0): (12, now), ("t", 1): (10, now)})
-    assert book.ask_records(["g"]) == set()
+    assert book.offsets_to_fetch(["g"]) == set()
 
 
 def test_no_record_is_asked_for_where_the_end_was_watched() -> None:
@@ -197,7 +197,7 @@ def test_no_record_is_asked_for_where_the_end_was_watched() -> None:
     for end, at in ((100, now - 10), (200, now - 5), (300, now)):
         take(book, "g", None, {("t", 0): Committed(150)})
         take_ends(book, "g", {("t", 0): (end, at)})
-    assert book.ask_records(["g"]) == set()
+    assert book.offsets_to_fetch(["g"]) == set()
     assert book.view.details["g"].behind_s == pytest.approx(7.5, abs=1)
 
 
@@ -205,7 +205,7 @@ def test_ends_of_transactions_are_no_lag() -> None:
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(5)})
     take_ends(book, "g", {("t", 0): (6, 1.0)})
-    (place,) = book.ask_records(["g"])
+    (place,) = book.offsets_to_fetch(["g"])
     book.take_records(["g"], {place: FirstRecord(6, None, 6)})
     detail = book.view.details["g"]
     assert (detail.lag, detail.behind_s, detail.status) == (0, 0.0, LagStatus.OK)
@@ -217,7 +217,7 @@ def test_who_reads_committed_records_waits_for_the_end_of_a_transaction() -> Non
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(5)})
     take_ends(book, "g", {("t", 0): (9, 1.0)})
-    (place,) = book.ask_records(["g"])
+    (place,) = book.offsets_to_fetch(["g"])
     book.take_records(["g"], {place: FirstRecord(5, 1_000, 5)})
     assert book.view.details["g"].status is LagStatus.OPEN_TRANSACTION
 
@@ -226,19 +226,19 @@ def test_readers_as_they_are_found_and_again() -> None:
     readers = ReadersSoFar("t")
     readers.begin(1)
     readers.add(1, 10, {"a"}, None)
-    told = readers.told({1: 12, 2: 3})
+    told = readers.result({1: 12, 2: 3})
     assert (told.names, told.asked, told.of, told.is_complete) == ({"a"}, 10, 15, False)
     readers.add(1, 2, {"b"}, "no right")
     readers.end(1)
     readers.begin(2)
     readers.end(2)
-    told = readers.told({1: 12, 2: 3})
+    told = readers.result({1: 12, 2: 3})
     assert (told.names, told.asked, told.is_complete, told.reasons) == ({"a", "b"}, 15, True, ("no right",))
     readers.begin(1)
     readers.add(1, 12, {"b"}, None)
-    assert readers.told({1: 12, 2: 3}).names == {"a", "b"}
+    assert readers.result({1: 12, 2: 3}).names == {"a", "b"}
     readers.end(1)
-    assert readers.told({1: 12, 2: 3}).names == {"b"}
+    assert readers.result({1: 12, 2: 3}).names == {"b"}
 
 
 @pytest.mark.thorough
@@ -299,7 +299,7 @@ def test_after_the_machine_has_slept_ages_and_paces_begin_anew(monkeypatch: pyte
         clocks[0], clocks[1] = clocks[0] + passed_s, clocks[1] + passed_s + slept_s
         take(book, "g", None, {("t", 0): Committed(5)})
         take_ends(book, "g", {("t", 0): (end, clocks[0])})
-        if book.ask_records(["g"]):
+        if book.offsets_to_fetch(["g"]):
             book.take_records(["g"], {place: FirstRecord(5, 1_700_000_000_000 - 60_000, 10)})
         return book.view.details["g"].behind_s
 
@@ -315,11 +315,11 @@ def test_readers_that_a_broker_told_which_is_gone_stay_until_the_others_were_ask
         readers.begin(broker)
         readers.add(broker, 1, {name}, None)
         readers.end(broker)
-    assert readers.told({2: 2}).names == {"a", "b"}
+    assert readers.result({2: 2}).names == {"a", "b"}
     readers.begin(2)
     readers.add(2, 2, {"b"}, None)
     readers.end(2)
-    assert readers.told({2: 2}).names == {"b"}
+    assert readers.result({2: 2}).names == {"b"}
 
 
 async def test_what_is_told_without_a_pause_is_shown_now_and_then() -> None:
@@ -356,7 +356,7 @@ def test_an_expired_transaction_marker_is_no_lost_record(first_record: int, lost
     book, key = GroupStore(), ("t", 0)
     take(book, "g", None, {key: Committed(5)})
     take_ends(book, "g", {key: (6, time.monotonic())})
-    (place,) = book.ask_records(["g"])
+    (place,) = book.offsets_to_fetch(["g"])
     book.take_records(["g"], {place: FirstRecord(first_record, None, 6)})
     for _ in range(2):
         book.take_ends(book.committed(["g"]), [key], {key: (6, time.monotonic())}, {key: 6})

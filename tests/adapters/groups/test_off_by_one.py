@@ -52,12 +52,13 @@ class Group:
             store.take_groups({"g": GroupTold(seen, committed)}, self.clock.now, shows=False)
             ends = {key: (offsets[key[1]][1], self.clock.now) for key in keys}
             store.take_ends(store.committed(["g"]), keys, ends, dict.fromkeys(keys, start))
-            for place in store.ask_records(["g"]):
+            for place in store.offsets_to_fetch(["g"]):
                 written_ms = round(1000 * self._written[place.partition, place.offset])
                 record = FirstRecord(place.offset, written_ms, offsets[place.partition][1])
                 store.take_records(["g"], {place: record})
             found = {
-                (str(one.kind), str(one.severity)) for one in self._rules.look(store.view, ClusterSnapshot())
+                (str(one.kind), str(one.severity))
+                for one in self._rules.detect(store.view, ClusterSnapshot())
             }
             self.ever |= found
         return found
@@ -65,7 +66,7 @@ class Group:
     def learn(self, partitions: int, offset: int, committed_at: float) -> None:
         """Provide the last commits from the log."""
         habits = Habits({("t", index): Habit(offset, committed_at, 5.0) for index in range(partitions)})
-        at_once(self.store.habits_in_steps("g", habits))
+        at_once(self.store.commit_patterns_in_steps("g", habits))
 
 
 @pytest.fixture

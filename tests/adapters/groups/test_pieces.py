@@ -70,7 +70,7 @@ async def test_why_a_large_group_is_behind(pieces: Pieces) -> None:
     with pieces.left_out():
         cluster = LargeGroup(MEMBERS, PARTITIONS, pieces)
         inspection = Inspection(cluster, lambda: cluster.snapshot, NAME, timeout_s=PATIENCE_S)  # type: ignore[arg-type]
-    facts = await inspection.look()
+    facts = await inspection.poll()
     with pieces.left_out():
         assert sum(part.lag for part in facts.parts) == PARTITIONS * (END - COMMITTED)
     assert await pieces.most() < MOST_CALLS, pieces.where

@@ -55,7 +55,7 @@ def view(*details: GroupDetail, **changes: object) -> GroupsView:
 
 
 def found(*details: GroupDetail, snapshot: ClusterSnapshot | None = None) -> list[Problem]:
-    return GroupProblems().look(view(*details), snapshot or ClusterSnapshot())
+    return GroupProblems().detect(view(*details), snapshot or ClusterSnapshot())
 
 
 def kinds(*parts: GroupPart, members: Sequence[Member] = (MEMBER,)) -> list[tuple[Kind, Severity]]:
@@ -102,20 +102,20 @@ def cluster(gone_since: float | None = None, isr: Sequence[int] = (1,)) -> Clust
 
 @pytest.mark.parametrize(("gone_since", "is_why"), [(NOW - 610, True), (NOW - 60, False)])
 def test_a_broker_that_went_before_explains_a_stuck_group(gone_since: float, is_why: bool) -> None:
-    seen = ProblemWatch().look(cluster(gone_since), view(detail("reports", part())), now=NOW)
+    seen = ProblemWatch().check(cluster(gone_since), view(detail("reports", part())), now=NOW)
     explained = seen.by_key["group-stuck:reports"].explained_by
     assert explained == ("broker-missing:3" if is_why else None)
 
 
 def test_a_broker_without_which_all_goes_on_explains_no_stuck_group() -> None:
     """It may be away for days, and would hide each group that gets stuck meanwhile."""
-    seen = ProblemWatch().look(cluster(NOW - 610, isr=(1, 2)), view(detail("reports", part())), now=NOW)
-    assert [problem.key for problem in seen.wrong] == ["group-stuck:reports", "broker-missing:3"]
+    seen = ProblemWatch().check(cluster(NOW - 610, isr=(1, 2)), view(detail("reports", part())), now=NOW)
+    assert [problem.key for problem in seen.counted_problems] == ["group-stuck:reports", "broker-missing:3"]
 
 
 def test_the_connector_that_reads_by_it_explains_it() -> None:
     key = key_of(Kind.TASK_FAILED, About(connector="files"))
-    told = GroupProblems().look(view(detail("connect-files", part())), cluster(), {"connect-files": (key,)})
+    told = GroupProblems().detect(view(detail("connect-files", part())), cluster(), {"connect-files": (key,)})
     assert key in told[0].may_follow_from
 
 
@@ -123,7 +123,7 @@ def is_known(*views: GroupsView) -> bool:
     """After the last of them."""
     rules = GroupProblems()
     for one in views:
-        rules.look(one, cluster())
+        rules.detect(one, cluster())
     return rules.is_known
 
 
@@ -144,7 +144,7 @@ def test_what_is_hidden_is_not_known_once() -> None:
     assert not is_known(view(well, hidden))
     assert not is_known(view(well, stale_coordinators=frozenset({1})))
     assert not is_known(view(well, replace(well, name="late", parts=(part(status=None),)), watched_s=5.0))
-    seen = ProblemWatch().look(cluster(), view(hidden, replace(hidden, name="too")), now=NOW)
+    seen = ProblemWatch().check(cluster(), view(hidden, replace(hidden, name="too")), now=NOW)
     assert seen.not_known.count("groups") == 1
 
 
@@ -165,9 +165,9 @@ def test_of_a_thousand_groups_those_are_judged_that_changed() -> None:
     """Also while all of them are stuck and a broker is away."""
     details = [detail(f"group-{number:04}", *map(part, range(10))) for number in range(1_000)]
     rules, snapshot = GroupProblems(), cluster(NOW - 610)
-    first = rules.look(view(*details), snapshot)
+    first = rules.detect(view(*details), snapshot)
     assert (len(first), rules.judged) == (1_000, 1_000)
     changed = view(*details[:-3], *(replace(one) for one in details[-3:]))
-    again = rules.look(changed, snapshot)
+    again = rules.detect(changed, snapshot)
     assert rules.judged == 1_003
     assert all(one is other for one, other in zip(first[:-3], again[:-3], strict=True))

@@ -49,8 +49,8 @@ def test_where_only_the_end_of_a_transaction_is_left_there_never_was_a_lag() -> 
     series = Series()
     for at in (0, 30, 60):
         series.add(Sample(at, 5, 6, 1, 0))
-    assert series.ask(None) == 5
-    series.take(FirstRecord(6, None, 6))
+    assert series.next_fetch_offset(None) == 5
+    series.set_first_record(FirstRecord(6, None, 6))
     part = series.part(("t", 0), None, Ranges(), is_held=True)
     assert (part.lag, part.trend) == (0, 0.0)
 
@@ -61,7 +61,7 @@ def test_who_stands_still_is_looked_at_although_the_age_is_known(monkeypatch: py
     series, asked = Series(), []
     for at in (0, 10, 40):
         series.add(Sample(at, 5, 6, 1, 0))
-        asked.append(series.ask(Written(0.0, 5.0)))
+        asked.append(series.next_fetch_offset(Written(0.0, 5.0)))
     assert asked == [None, None, 5]
 
 
@@ -73,8 +73,8 @@ def test_a_producer_does_not_change_the_age_that_was_watched(
     series = Series()
     for at in (0, 10, 40):
         series.add(Sample(at, 5, 9, 4, 0))
-    assert series.ask(Written(0.0, 5.0)) == 5
-    series.take(FirstRecord(5, round(1000 * (lag.time.time() + stamp_s)), 9))
+    assert series.next_fetch_offset(Written(0.0, 5.0)) == 5
+    series.set_first_record(FirstRecord(5, round(1000 * (lag.time.time() + stamp_s)), 9))
     assert series.part(("t", 0), None, Ranges(), is_held=True).behind_s == 40
 
 
@@ -90,8 +90,8 @@ def test_without_read_one_last_offset_may_be_the_end_of_a_transaction(
     series.add(Sample(0, 5, first_end, first_end - 5, 0))
     for at in range(20, 600, 20):
         series.add(Sample(at, 5, end, end - 5, 0))
-    assert series.ask(None) == 5
-    series.take(FirstRecord(5, None, None))
+    assert series.next_fetch_offset(None) == 5
+    series.set_first_record(FirstRecord(5, None, None))
     part = series.part(("t", 0), None, Ranges(), is_held=True)
     assert (part.status, part.lag) == (status, end - 5)
 
@@ -102,13 +102,13 @@ def test_who_may_not_read_a_record_seldom_asks_again(monkeypatch: pytest.MonkeyP
     readable, denied = Series(), Series()
     for series, stable in ((readable, 9), (denied, None)):
         series.add(Sample(now, 5, 9, 4, 0))
-        assert series.ask(None) == 5
-        series.take(FirstRecord(5, None, stable))
-        assert series.ask(None) is None
+        assert series.next_fetch_offset(None) == 5
+        series.set_first_record(FirstRecord(5, None, stable))
+        assert series.next_fetch_offset(None) is None
     now += lag.READ_AGAIN_S
-    assert (readable.ask(None), denied.ask(None)) == (5, None)
+    assert (readable.next_fetch_offset(None), denied.next_fetch_offset(None)) == (5, None)
     now += lag.DENIED_AGAIN_S
-    assert denied.ask(None) == 5
+    assert denied.next_fetch_offset(None) == 5
 
 
 @pytest.mark.parametrize("place", [6, 7])
@@ -119,9 +119,9 @@ def test_what_was_passed_over_once_stays_behind(monkeypatch: pytest.MonkeyPatch,
     series = Series()
     series.add(Sample(now, 5, 9, 4, 0))
     for asked, found in ((5, 6), (6, place)):
-        assert series.ask(None) == asked
-        series.take(FirstRecord(found, None, 6))
-        assert (series.first_unread, series.waits) == (found, True)
+        assert series.next_fetch_offset(None) == asked
+        series.set_first_record(FirstRecord(found, None, 6))
+        assert (series.first_unread, series.is_blocked_by_transaction) == (found, True)
         now += lag.READ_AGAIN_S
 
 

@@ -70,8 +70,8 @@ def test_a_group_that_commits_without_members_is_critical_only_once_the_commits_
 
 
 def test_lost_records_of_a_crashed_group_are_a_problem_of_their_own() -> None:
-    problems = ProblemWatch().look(ClusterSnapshot(), view(empty(DAY_S, lost=50_000)), now=NOW)
-    assert [(one.key, one.effect.lost) for one in problems.wrong] == [
+    problems = ProblemWatch().check(ClusterSnapshot(), view(empty(DAY_S, lost=50_000)), now=NOW)
+    assert [(one.key, one.effect.lost) for one in problems.counted_problems] == [
         ("group-losing-records:g", 50_000),
         ("group-behind:g", None),
     ]
@@ -103,7 +103,7 @@ def test_old_offsets_of_a_group_without_members_are_no_loss(
         key: Commits(array("q", [round(1000 * at)]), array("q", [offsets[key].offset]))
         for key, at in ((old, now - topic_idle_s), (orders, now))
     }
-    at_once(store.habits_in_steps("g", Habits({}, last_active=last_active(GroupPast("g", commits)))))
+    at_once(store.commit_patterns_in_steps("g", Habits({}, last_active=last_active(GroupPast("g", commits)))))
     store.take_records((), {})
     assert [kind for kind, _ in kinds(store.view.details["g"])] == expected
 
@@ -119,7 +119,10 @@ def test_offsets_on_a_topic_that_the_members_no_longer_read_do_not_count() -> No
 def test_the_limit_of_a_batch_job_applies(left_s: float, behind_s: float, is_problem: bool) -> None:
     watch = ProblemWatch()
     watch.limits = OwnLimits(groups=(("g", 12 * HOUR_S),))
-    assert bool(watch.look(ClusterSnapshot(), view(empty(left_s, behind_s)), now=NOW).wrong) is is_problem
+    assert (
+        bool(watch.check(ClusterSnapshot(), view(empty(left_s, behind_s)), now=NOW).counted_problems)
+        is is_problem
+    )
 
 
 def test_a_stopped_group_is_not_dated_by_its_next_record() -> None:

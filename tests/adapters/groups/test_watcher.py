@@ -72,19 +72,19 @@ async def test_of_ten_thousand_groups_only_those_in_sight_are_asked_for() -> Non
     async with watching(one, two) as watch:
         await asyncio.sleep(0)
         assert (one.keys(), two.keys()) == ([], [])
-        watch.look_at(Wanted(has_list=True))
+        watch.set_interest(Wanted(has_list=True))
         await until(lambda: watch.view.is_listed)
         assert len(watch.view.listed) == 10_000
         assert (one.keys(), two.keys()) == ([LIST], [LIST])
         page = frozenset(names(4_990, 20))
-        watch.look_at(Wanted(has_list=True, groups=page))
+        watch.set_interest(Wanted(has_list=True, groups=page))
         await until(lambda: {n for n, d in watch.view.details.items() if d.lag == LAG} == page)
         for coordinator in (one, two):
             mine = sorted(page & set(coordinator.names))
             assert sorted(coordinator.described) == sorted(coordinator.fetched) == mine
             assert coordinator.keys().count(DESCRIBE) == coordinator.keys().count(OFFSET_FETCH) == 1
         # A step down asks for the row that came into sight, and for no other again.
-        watch.look_at(Wanted(has_list=True, groups=frozenset(names(4_991, 20))))
+        watch.set_interest(Wanted(has_list=True, groups=frozenset(names(4_991, 20))))
         await until(lambda: "group-05010" in watch.view.details)
         assert two.described["group-05010"] == 1
         assert set(one.described.values()) == set(two.described.values()) == {1}
@@ -93,18 +93,18 @@ async def test_of_ten_thousand_groups_only_those_in_sight_are_asked_for() -> Non
 async def test_the_screen_is_told_when_more_is_known() -> None:
     told: list[GroupsView] = []
     async with watching(Coordinator(names(0, 3)), Coordinator(names(3, 3)), on_view=told.append) as watch:
-        watch.look_at(Wanted(has_list=True))
+        watch.set_interest(Wanted(has_list=True))
         await until(lambda: bool(told) and len(told[-1].listed) == 6)
-        watch.look_at(Wanted(True, frozenset(names(0, 6))))
+        watch.set_interest(Wanted(True, frozenset(names(0, 6))))
         await until(lambda: [detail.lag for detail in told[-1].details.values()] == [LAG] * 6)
 
 
 async def test_nothing_is_asked_while_nothing_is_looked_at() -> None:
     coordinator = Coordinator(names(0, 3))
     async with watching(coordinator) as watch:
-        watch.look_at(Wanted(True, frozenset(names(0, 3))))
+        watch.set_interest(Wanted(True, frozenset(names(0, 3))))
         await until(lambda: len(watch.view.details) == 3)
-        watch.look_at(NOTHING)
+        watch.set_interest(NOTHING)
         watch.refresh()
         await asyncio.sleep(3 * watch_module.STEP_S)
         asked = len(coordinator.asked)
@@ -120,7 +120,7 @@ async def test_a_coordinator_that_hangs_delays_only_its_own_groups(
     one, two = Coordinator(names(0, 2)), Coordinator(names(2, 2))
     two.is_hung = True
     async with watching(one, two) as watch:
-        watch.look_at(Wanted(True, frozenset(names(0, 4))))
+        watch.set_interest(Wanted(True, frozenset(names(0, 4))))
         await until(lambda: len(watch.view.details) == 2)
         assert [group.name for group in watch.view.listed] == names(0, 2)
         await until(lambda: watch.view.is_listed)
@@ -135,7 +135,7 @@ async def test_a_coordinator_that_hangs_delays_only_its_own_groups(
 async def test_what_is_known_of_a_group_stays_until_its_new_coordinator_is_found() -> None:
     coordinator = Coordinator(["g"])
     async with watching(coordinator) as watch:
-        watch.look_at(Wanted(True, frozenset({"g"})))
+        watch.set_interest(Wanted(True, frozenset({"g"})))
         await until(lambda: "g" in watch.view.details and watch.view.details["g"].lag == LAG)
         moved = [{"group_id": "g", "error_code": ErrorCode.NOT_COORDINATOR}]
         coordinator.answers[DESCRIBE] = NO_TAGS + response(DESCRIBE, 5, {"groups": moved})
@@ -155,7 +155,7 @@ async def test_a_group_stays_on_the_screen_while_its_coordinator_changes(
     one, two, three = Coordinator(["g"]), Coordinator([]), Coordinator([])
     told: list[GroupsView] = []
     async with watching(one, two, three, on_view=told.append) as watch:
-        watch.look_at(Wanted(True, frozenset({"g"})))
+        watch.set_interest(Wanted(True, frozenset({"g"})))
         await until(lambda: "g" in watch.view.details and watch.view.details["g"].lag == LAG)
         await until(lambda: watch.view.is_listed)
         told.clear()
@@ -222,7 +222,7 @@ async def test_lag_is_unknown_while_a_leader_does_not_say_where_its_partitions_e
         raise NoResponseError("broker 1 did not answer")
 
     async with watching(Coordinator(["g"])) as watch:
-        watch.look_at(Wanted(True, frozenset({"g"})))
+        watch.set_interest(Wanted(True, frozenset({"g"})))
         await until(lambda: "g" in watch.view.details and watch.view.details["g"].lag == LAG)
         monkeypatch.setattr(watch_module, "ranges_of_late", silent)
         watch.refresh()
@@ -234,13 +234,13 @@ async def test_the_readers_of_a_topic_are_found_among_many_groups() -> None:
     readers = frozenset(names(150, 3))
     one, two = Coordinator(names(0, 250), readers=readers), Coordinator(names(250, 10), readers=frozenset())
     async with watching(one, two) as watch:
-        watch.look_at(Wanted(has_list=True, topic=TOPIC))
+        watch.set_interest(Wanted(has_list=True, topic=TOPIC))
         await until(lambda: watch.view.readers is not None and watch.view.readers.is_complete)
         told = watch.view.readers
         assert told is not None
         assert (told.names, told.asked, told.of) == (readers, 260, 260)
         assert one.keys().count(OFFSET_FETCH) == 3
-        watch.look_at(Wanted(has_list=True))
+        watch.set_interest(Wanted(has_list=True))
         await until(lambda: watch.view.readers is None)
 
 
@@ -282,7 +282,7 @@ async def test_a_broker_that_is_back_has_no_fault_for_what_it_is_not_asked_any_m
         for kind in (JobKind.GROUPS, JobKind.ENDS, JobKind.RECORDS, JobKind.READERS):
             watch._handle_job_failed(CoordinatorJob(kind, 2), "connection refused")
         assert len(watch.view.faults) == 4
-        watch.look_at(Wanted(has_list=True, groups=frozenset(names(0, 1))))
+        watch.set_interest(Wanted(has_list=True, groups=frozenset(names(0, 1))))
         await until(lambda: watch.view.is_listed)
         await until(lambda: watch.view.faults == ())
 

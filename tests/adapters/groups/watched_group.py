@@ -95,7 +95,7 @@ class WatchedGroup:
         for passed in range(0, round(watched_s) + 1, 5):
             self._look(at + passed, is_close=True)
         rules = GroupProblems()
-        problems = rules.look(replace(self._book.view, watched_s=watched_s), ClusterSnapshot())
+        problems = rules.detect(replace(self._book.view, watched_s=watched_s), ClusterSnapshot())
         return problems, rules.is_known
 
     @property
@@ -114,15 +114,15 @@ class WatchedGroup:
         end = round(PER_S * (at + 10_000))
         book.take_ends(book.committed(["g"]), [KEY], {KEY: (end, now)}, {KEY: 0})
         for place in (
-            book.ask_records(["g"]) if is_close or is_late_since_ever(book.view.details["g"]) else ()
+            book.offsets_to_fetch(["g"]) if is_close or is_late_since_ever(book.view.details["g"]) else ()
         ):
             written_ms = round(1000 * (self._begins + place.offset / PER_S - 10_000 + self._ahead_s))
             book.take_records(["g"], {place: FirstRecord(place.offset, written_ms, end)})
         self._turns.offer(book.view.details.values())
         if self._has_log and self._turns.next():
-            at_once(book.habits_in_steps("g", Habits(habits(self._log(at)))))
+            at_once(book.commit_patterns_in_steps("g", Habits(habits(self._log(at)))))
             book.take_records((), {})
-        return self._rules.look(book.view, ClusterSnapshot())
+        return self._rules.detect(book.view, ClusterSnapshot())
 
     def _log(self, now: float) -> GroupPast:
         """It commits each second, be it the same again."""

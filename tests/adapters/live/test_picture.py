@@ -117,12 +117,12 @@ async def test_who_needs_the_reducer_waits_for_the_picture_that_is_made(
 ) -> None:
     sink, pictures, slow = beside
     seen: list[int] = []
-    sink.between_pictures(lambda: seen.append(len(sink.snapshot().brokers)))
+    sink.run_with_reducer(lambda: seen.append(len(sink.snapshot().brokers)))
     assert seen == []
     slow.may_end.set()
     async with asyncio.timeout(PATIENCE_S):
         await pictures.get()
-    sink.between_pictures(lambda: seen.append(0))
+    sink.run_with_reducer(lambda: seen.append(0))
     assert seen == [2, 0]
 
 
@@ -130,13 +130,13 @@ async def test_an_error_of_ours_hides_only_what_is_wrong_now(
     beside: tuple[PictureMaker, asyncio.Queue[ClusterPicture], Slow], caplog: pytest.LogCaptureFixture
 ) -> None:
     sink, pictures, slow = beside
-    look = sink.problems.look
+    look = sink.problems.check
 
     def fail_once(*seen: object, now: float) -> ProblemsView:
-        sink.problems.look = look  # type: ignore[method-assign]
+        sink.problems.check = look  # type: ignore[method-assign]
         raise ZeroDivisionError("a bug")
 
-    sink.problems.look = fail_once  # type: ignore[method-assign]
+    sink.problems.check = fail_once  # type: ignore[method-assign]
     with caplog.at_level(logging.CRITICAL):
         slow.may_end.set()
         async with asyncio.timeout(PATIENCE_S):

@@ -248,7 +248,7 @@ def test_brokers_that_named_nobody_for_a_moment_do_not_hide_who_holds_the_znode(
 def test_nothing_is_kept_of_topics_that_are_gone() -> None:
     reducer = loaded("a", "b")
     reducer.apply([TopicsReplaced(stamp(), [], ["a"])])
-    assert "'a'" not in str(reducer.memory())
+    assert "'a'" not in str(reducer.checkpoint())
     after = reducer.apply([TopicsReplaced(stamp(), [state("a")])]).topics.get("a")
     assert after is not None
     assert after.settings == TopicSettings()

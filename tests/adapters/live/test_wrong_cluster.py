@@ -95,7 +95,7 @@ async def test_a_change_is_refused_and_audited(
     ours.elsewhere = {3: other.address.port} if is_advertised else {}
     servers = str(ours.address) if is_advertised else f"{ours.address},{other.address}"
     async with open_cluster(replace(target(servers), expect_cluster_id="A"), for_change=True) as cluster:
-        await cluster.reached()
+        await cluster.wait_until_reachable()
         with pytest.raises(
             GuardRefused, match=f"new was not created.*{other.address}.*Nothing was sent"
         ) as raised:
@@ -110,7 +110,7 @@ async def test_doctor_names_the_address_and_both_ids(
 ) -> None:
     ours.elsewhere = {3: other.address.port} if is_advertised else {}
     servers = str(ours.address) if is_advertised else f"{ours.address},{other.address}"
-    (failed,) = [finding async for finding in check_up(target(servers)) if not finding.is_well]
+    (failed,) = [finding async for finding in check_up(target(servers)) if not finding.is_ok]
     assert isinstance(failed, Reached)
     assert str(failed.mismatch) == f"{other.address} belongs to cluster B, not A"
 
@@ -123,7 +123,7 @@ def test_a_mismatch_is_a_critical_problem_until_the_address_is_corrected(
         ours.elsewhere = {3: int(forward.address.rpartition(":")[2])}
         with Live(target(str(ours.address))) as live:
             seen = live.wait(lambda snapshot: any(f.what == "cluster mismatch" for f in snapshot.faults))
-            worst = ProblemWatch().look(seen, now=0).worst
+            worst = ProblemWatch().check(seen, now=0).worst
             assert worst is not None
             assert (worst.key, worst.severity) == (f"cluster-mismatch:{forward.address}", Severity.RED)
             forward.switch_to(str(ours.address))
@@ -167,9 +167,9 @@ async def test_a_bootstrap_address_that_was_always_foreign_is_no_replacement(
     assert cluster.pool.identity is not None
     cluster.pool.identity.pin("A")
     try:
-        await cluster.poll.brokers.ask()
+        await cluster.poll.brokers.poll()
         forward.switch_to("127.0.0.1:1")
         with pytest.raises(WrongCluster):
-            await cluster.poll.brokers.ask()
+            await cluster.poll.brokers.poll()
     finally:
         await cluster.close()

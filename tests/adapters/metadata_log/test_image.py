@@ -43,7 +43,7 @@ class Log:
 
     def raw(self, data: bytes, records: int = 1) -> list[ClusterEvent]:
         self.next += records
-        return [event for batch in batches(data) for event in self.image.take(batch, seen_at=9.0)]
+        return [event for batch in batches(data) for event in self.image.apply_batch(batch, seen_at=9.0)]
 
 
 def only(events: list[ClusterEvent], kind: type[Any]) -> Any:
@@ -342,8 +342,8 @@ def test_a_newer_snapshot_is_told_as_the_difference() -> None:
         topic("same", b"s" * 16), partition(topic_id=b"s" * 16), config(2, "orders", "retention.ms", "5"),
     ]  # fmt: skip
     for batch in batches(batch_of(records)):
-        at_once(image.loading(batch))
-    events = at_once(image.since(older.image, Stamp(SourceName.METADATA_LOG, 1.0)))
+        at_once(image.load_batch(batch))
+    events = at_once(image.events_since(older.image, Stamp(SourceName.METADATA_LOG, 1.0)))
     event = only(events, TopicsReplaced)
     assert ([state.name for state in event.topics], event.removed) == (["orders"], ["gone"])
     assert only(events, ConfigsChanged).changes == {"retention.ms": "5"}

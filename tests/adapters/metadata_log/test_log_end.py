@@ -16,7 +16,7 @@ def batch(base: int, size: int = 1, *, epoch: int = 1) -> bytes:
 
 
 def given(tail: Tail, high_watermark: int) -> list[tuple[int, int]]:
-    return [(b.base_offset, b.last_offset) for b in tail.committed(high_watermark)]
+    return [(b.base_offset, b.last_offset) for b in tail.pop_committed(high_watermark)]
 
 
 def test_what_is_not_committed_is_held() -> None:
@@ -48,9 +48,9 @@ def test_what_does_not_follow_is_damage(records: bytes) -> None:
 def test_divergence_withdraws_what_is_held() -> None:
     tail = Tail(3, 1)
     tail.read(batch(3) + batch(4, 2) + batch(6, epoch=2))
-    assert tail.diverge(6, 1)
+    assert tail.truncate(6, 1)
     assert (tail.next_offset, tail.last_epoch) == (6, 1)
-    assert tail.diverge(5, 1)
+    assert tail.truncate(5, 1)
     assert (tail.next_offset, tail.last_epoch) == (4, 1)
     tail.read(batch(4, 2, epoch=3))
     assert given(tail, 6) == [(3, 3), (4, 5)]
@@ -60,5 +60,5 @@ def test_divergence_withdraws_what_is_held() -> None:
 def test_divergence_below_what_was_given_out_is_another_log(end_offset: int, epoch: int) -> None:
     tail = Tail(0, 0)
     tail.read(batch(0, 4))
-    tail.committed(4)
-    assert not tail.diverge(end_offset, epoch)
+    tail.pop_committed(4)
+    assert not tail.truncate(end_offset, epoch)

@@ -92,14 +92,14 @@ def test_a_storm_right_behind_a_snapshot_comes_to_the_same() -> None:
     told = [list(made()), *(changes(rng, 700, in_order=False) for _ in range(3))]
     loaded, followed = MetadataImage(), MetadataImage()
     for records in told:
-        at_once(loaded.loading(next(batches(batch_of(records)))))
+        at_once(loaded.load_batch(next(batches(batch_of(records)))))
         taken(followed, records)
-    at_once(loaded.whole(Stamp(SourceName.METADATA_LOG, 1.0)))
+    at_once(loaded.full_state_events(Stamp(SourceName.METADATA_LOG, 1.0)))
     assert tables(loaded) == tables(followed)
 
 
 def taken(image: MetadataImage, records: list[Record]) -> list[Any]:
-    return image.take(next(batches(batch_of(records))), seen_at=1.0)
+    return image.apply_batch(next(batches(batch_of(records))), seen_at=1.0)
 
 
 def tables(image: MetadataImage) -> dict[bytes, bytes]:

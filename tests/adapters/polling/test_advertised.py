@@ -35,8 +35,8 @@ async def test_the_header_names_the_advertised_address(server: Foreign) -> None:
     async with open_cluster(
         ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
     ) as cluster:
-        snapshot = await cluster.as_reached(await cluster.snapshot())
-    header = verdict(snapshot, ProblemWatch().look(snapshot, now=time.time()))
+        snapshot = await cluster.with_reachability(await cluster.snapshot())
+    header = verdict(snapshot, ProblemWatch().check(snapshot, now=time.time()))
     assert (header.words, header.tone) == (
         f"cannot reach advertised 127.0.0.1:{server.elsewhere[1]}",
         Tone.BAD,
@@ -54,7 +54,7 @@ async def test_slow_brokers_get_no_extra_connections(monkeypatch: pytest.MonkeyP
         async with open_cluster(
             ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
         ) as cluster:
-            assert (await cluster.as_reached(await cluster.snapshot())).listener_fault is None
+            assert (await cluster.with_reachability(await cluster.snapshot())).listener_fault is None
     connect.assert_not_called()
 
 
@@ -65,7 +65,7 @@ def test_the_list_of_clusters_names_the_address_until_one_broker_is_reachable(
     silent = becomes(known, "a", lambda glance: glance.health is Health.SILENT)
     assert silent.trouble == f"cannot reach advertised 127.0.0.1:{server.elsewhere[1]}"
     del server.elsewhere[3]
-    known.by_name["a"].ask_again(with_login=False)
+    known.by_name["a"].refresh(with_login=False)
     becomes(known, "a", lambda glance: glance.is_answering)
 
 

@@ -26,9 +26,9 @@ async def test_a_broker_that_is_only_starting_takes_no_broker_away(monkeypatch: 
     monkeypatch.setattr(module, "describe_cluster", describe)
     room, told = state(Mode.ZOOKEEPER)
     question = BrokersPoller(room, lambda were_known: None)
-    await question.ask()
+    await question.poll()
     with pytest.raises(NoResponseError, match="still starting"):
-        await question.ask()
+        await question.poll()
     assert sum(isinstance(event, BrokersChanged) for event in told) == 1
 
 
@@ -52,9 +52,9 @@ async def test_one_broker_that_hangs_does_not_stand_for_all(monkeypatch: pytest.
     room, told = state()
     question = BrokersPoller(room, lambda were_known: None)
     with pytest.raises(NoResponseError):
-        await question.ask()
+        await question.poll()
     assert brokers.asked == [None]
-    await question.ask()
+    await question.poll()
     assert room.heard_at is not None
     assert any(isinstance(event, BrokersChanged) for event in told)
 
@@ -63,7 +63,7 @@ async def test_that_no_broker_answers_is_a_fault_until_one_does(monkeypatch: pyt
     brokers = Silent(monkeypatch)
     room, told = state()
     question = BrokersPoller(room, lambda were_known: None)
-    asking = asyncio.create_task(question.keep_asking())
+    asking = asyncio.create_task(question.run())
     async with asyncio.timeout(PATIENCE_S):
         await question.first_round.wait()
     assert set(brokers.asked) == {None, 1, 2, 3}
@@ -107,10 +107,10 @@ async def test_a_broker_that_refuses_connections_is_missing_when_no_controller_c
     poller, is_restarted = BrokersPoller(shared, lambda were_known: None), False
     for is_lost in (has_no_quorum, False):
         shared.has_no_quorum = is_lost
-        await poller.ask()
+        await poller.poll()
         assert shared.up == up
     is_restarted = True
-    await poller.ask()
+    await poller.poll()
     assert shared.up == [1, 2, 3]
 
 
@@ -133,5 +133,5 @@ async def test_a_broker_that_the_restored_quorum_does_not_fence_is_up_again(
     poller = BrokersPoller(shared, lambda were_known: None)
     for has_no_quorum, up in ((True, [1, 3]), (False, [1, 2, 3])):
         shared.has_no_quorum = has_no_quorum
-        await poller.ask()
+        await poller.poll()
         assert shared.up == up

@@ -44,8 +44,8 @@ async def test_a_broker_that_is_up_before_it_takes_connections_is_soon_asked_aga
     pool.security = PLAINTEXT  # type: ignore[misc]
     polling = PollSource(ConnectionConfig(), pool, pool)
     polling.state.sink, polling.state.mode, polling.state.is_kind_told = Told(), Mode.KRAFT, True
-    await polling.brokers.ask()
-    asking = asyncio.create_task(polling.log_dirs.keep_asking())
+    await polling.brokers.poll()
+    asking = asyncio.create_task(polling.log_dirs.run())
     async with asyncio.timeout(5):
         await has_told.wait()
     asking.cancel()

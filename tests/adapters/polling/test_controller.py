@@ -87,12 +87,12 @@ async def test_the_leader_of_the_quorum_is_the_controller_and_is_asked_itself_fr
     room, told = state()
     question = ControllerPoller(room)
     voices.says = {2: answer(102, 7), HERE[102]: answer(102, 7)}
-    await question.ask()
+    await question.poll()
     assert controller(told) == (102, 7)
     await until(lambda: HERE[102] in voices.asked)
     await asyncio.sleep(0)
     voices.asked.clear()
-    await question.ask()
+    await question.poll()
     assert voices.asked == [HERE[102]]
 
 
@@ -100,11 +100,11 @@ async def test_when_the_leader_is_gone_everybody_is_asked_and_the_new_one_counts
     room, told = state()
     question = ControllerPoller(room)
     voices.says = {1: answer(102, 7), HERE[102]: answer(102, 7)}
-    await question.ask()
+    await question.poll()
     await until(lambda: HERE[102] in voices.asked)
     await asyncio.sleep(0)
     voices.says = {HERE[102]: NoResponseError("gone"), HERE[101]: answer(101, 8)}
-    await question.ask()
+    await question.poll()
     assert controller(told) == (101, 8)
 
 
@@ -115,10 +115,10 @@ async def test_the_rest_between_two_slow_rounds_is_not_taken_for_silence(
     room, told = state()
     question = ControllerPoller(room)
     voices.says = {1: answer(102, 7, tells_listeners=False)}
-    await question.ask()
+    await question.poll()
     question._responded_at -= 2 * PATIENCE_S
     voices.says = dict.fromkeys((1, 2, 3), NoResponseError("a moment late"))
-    await question.ask()
+    await question.poll()
     assert controller(told) == (102, 7)
 
 
@@ -126,10 +126,10 @@ async def test_a_leader_of_the_past_is_not_believed(voices: Voices) -> None:
     room, told = state()
     question = ControllerPoller(room)
     voices.says = {1: answer(102, 7, tells_listeners=False)}
-    await question.ask()
+    await question.poll()
     voices.says = {1: answer(101, 6, tells_listeners=False), 2: answer(103, 8, tells_listeners=False)}
-    await question.ask()
-    await question.ask()
+    await question.poll()
+    await question.poll()
     assert controller(told) == (103, 8)
 
 
@@ -139,12 +139,12 @@ async def test_a_cluster_that_was_made_anew_at_the_same_addresses_begins_its_epo
     room, told = state()
     question = ControllerPoller(room)
     voices.says = {1: answer(102, 57, tells_listeners=False)}
-    await question.ask()
+    await question.poll()
     voices.says = dict.fromkeys((1, 2, 3), ConnectFailed("h:1", ConnectStep.CONNECT, "refused"))
     for _ in range(3):
-        await question.ask()
+        await question.poll()
     voices.says = dict.fromkeys((1, 2, 3), answer(101, 1, tells_listeners=False))
-    await question.ask()
+    await question.poll()
     assert controller(told) == (101, 1)
 
 
@@ -154,12 +154,12 @@ async def test_a_cluster_that_took_the_place_of_another_in_a_moment_is_believed(
     room.cluster_id = "old"
     question = ControllerPoller(room)
     voices.says = {1: answer(102, 57, tells_listeners=False)}
-    await question.ask()
+    await question.poll()
     voices.says = dict.fromkeys((1, 2, 3), answer(101, 1, tells_listeners=False))
-    await question.ask()
+    await question.poll()
     assert controller(told) != (101, 1)
     room.cluster_id = "new"
-    await question.ask()
+    await question.poll()
     assert controller(told) == (101, 1)
 
 
@@ -177,7 +177,7 @@ async def test_without_a_leader_the_reason_is_told(voices: Voices, said: Adapter
     voices.says = dict.fromkeys((1, 2, 3), said)
     question = ControllerPoller(room)
     for _ in range(3):
-        await question.ask()
+        await question.poll()
     assert controller(told) == reason
     quorum = told.last(QuorumObserved)
     assert isinstance(quorum, QuorumObserved)
@@ -189,7 +189,7 @@ async def test_to_say_that_nobody_answers_is_not_to_have_heard_somebody(voices: 
     voices.says = dict.fromkeys((1, 2, 3), ConnectFailed("h:1", ConnectStep.CONNECT, "refused"))
     question = ControllerPoller(room)
     for _ in range(3):
-        await question.ask()
+        await question.poll()
     assert question.is_decided.is_set()
     assert room.heard_at is None
 
@@ -205,11 +205,11 @@ async def test_a_broker_that_holds_the_question_is_not_asked_twice_and_answers_l
         return answer(101, 9, tells_listeners=False)
 
     module.describe_quorum = describe  # type: ignore[assignment]
-    await question.ask()
-    await question.ask()
+    await question.poll()
+    await question.poll()
     assert voices.asked == [1]
     held.set()
-    await question.ask()
+    await question.poll()
     assert controller(told) == (101, 9)
 
 
@@ -217,12 +217,12 @@ async def test_a_controller_that_answers_says_nothing_of_the_brokers(voices: Voi
     room, told = state()
     question = ControllerPoller(room)
     voices.says = {1: answer(101, 7), HERE[101]: answer(101, 8)}
-    await question.ask()
+    await question.poll()
     assert room.heard_at is not None  # a broker has forwarded the question
     await until(lambda: HERE[101] in voices.asked)
     await asyncio.sleep(0)
     room.heard_at = None
-    await question.ask()
+    await question.poll()
     assert controller(told) == (101, 8)
     assert room.heard_at is None
 
@@ -240,9 +240,9 @@ async def test_while_brokers_wait_for_a_leader_that_hangs_the_other_controllers_
     voices.says = {HERE[102]: answer(102, 8), HERE[103]: RequestError(6, "NOT_LEADER_OR_FOLLOWER")}
     room, told = state(bootstrap_controllers=tuple(HERE[node] for node in named))
     question = ControllerPoller(room)
-    await question.ask()
+    await question.poll()
     assert not any(isinstance(event, ControllerChanged) for event in told)
-    await question.ask()
+    await question.poll()
     assert controller(told) == (102, 8)
 
 
@@ -257,7 +257,7 @@ async def test_controllers_of_another_cluster_are_told_and_not_believed(
     room.cluster_id = "ours"
     voices.says = {HERE[101]: answer(101, 99), HERE[102]: answer(102, 7)}
     question = ControllerPoller(room)
-    await question.ask()
+    await question.poll()
     assert controller(told) == (102, 7)
     assert HERE[101] not in voices.asked
     assert question.foreign.keys() == {HERE[101]}
@@ -281,20 +281,20 @@ async def test_a_controller_stays_foreign_until_it_reports_our_cluster_id(
     room.cluster_id = "ours"
     voices.says = {1: answer(102, 7)}
     question = ControllerPoller(room)
-    await question.ask()
+    await question.poll()
     assert question.foreign
-    await question.ask()
-    assert bool(question.foreign) == bool(room.troubled("controllers")) == is_foreign
+    await question.poll()
+    assert bool(question.foreign) == bool(room.fault_locations("controllers")) == is_foreign
 
 
 async def test_the_mismatch_at_a_leader_address_ends_when_another_controller_leads(voices: Voices) -> None:
     room, _ = state()
     question = ControllerPoller(room)
     voices.says = {1: answer(102, 7), HERE[102]: ClusterMismatch(str(HERE[102]), "theirs", "ours")}
-    await question.ask()
-    await until(lambda: bool(room.troubled("controller address")))
-    await question.ask()
-    assert room.troubled("controller address") == [str(HERE[102])]
+    await question.poll()
+    await until(lambda: bool(room.fault_locations("controller address")))
+    await question.poll()
+    assert room.fault_locations("controller address") == [str(HERE[102])]
     voices.says[1] = answer(101, 8)
-    await question.ask()
-    assert not room.troubled("controller address")
+    await question.poll()
+    assert not room.fault_locations("controller address")

@@ -83,7 +83,7 @@ def told_last(told: Told) -> dict[int | None, AskedController]:
 async def test_nobody_is_asked_while_the_leader_tells_that_all_are_well(controllers: Controllers) -> None:
     question = EachControllerPoller(state()[0])
     question.learn(answer())
-    asking = asyncio.create_task(question.ask())
+    asking = asyncio.create_task(question.poll())
     for _ in range(10):
         await asyncio.sleep(0)
     assert not asking.done()
@@ -100,7 +100,7 @@ async def test_a_lost_quorum_is_told_controller_by_controller(controllers: Contr
     controllers.says |= {HERE[101]: REFUSED, HERE[102]: REFUSED, HERE[103]: CANDIDATE}
     controllers.now = NOW + 3
     question.learn(None)
-    await question.ask()
+    await question.poll()
     assert told_last(told) == {
         101: AskedController(101, "c:101", False, NOW, "connection refused", log_end=1010),
         102: AskedController(102, "c:102", False, NOW - 24, "connection refused", log_end=1020),
@@ -117,7 +117,7 @@ async def test_controllers_are_in_the_order_of_their_numbers(controllers: Contro
         QuorumResponse(Quorum(9, 7, 10, voters, ()), {node: {"C": at} for node, at in places.items()})
     )
     question.learn(None)
-    await question.ask()
+    await question.poll()
     assert list(told_last(told)) == [9, 10, 11]
 
 
@@ -127,11 +127,11 @@ async def test_what_is_the_same_is_told_once_and_who_is_back_is_dated(controller
     question.learn(answer())
     controllers.says[HERE[102]] = REFUSED
     question.learn(None)
-    await question.ask()
-    await question.ask()
+    await question.poll()
+    await question.poll()
     assert len(told) == 1
     controllers.says[HERE[102]], controllers.now = CANDIDATE, NOW + 60
-    await question.ask()
+    await question.poll()
     assert told_last(told)[102].since == NOW + 60
 
 
@@ -141,14 +141,14 @@ async def test_once_all_are_well_again_they_are_asked_a_last_time(controllers: C
     question.learn(answer())
     controllers.says[HERE[102]] = REFUSED
     question.learn(None)
-    await question.ask()
+    await question.poll()
     controllers.says[HERE[102]] = Leader(101, 8, {})
     question.learn(answer())
-    await question.ask()
+    await question.poll()
     assert [each.answers for each in told_last(told).values()] == [True] * 3
     with pytest.raises(TimeoutError):
         async with asyncio.timeout(0):
-            await question.ask()
+            await question.poll()
 
 
 @pytest.mark.parametrize(
@@ -162,7 +162,7 @@ async def test_whoever_comes_after_the_loss_finds_them_in_the_settings_of_a_brok
     room, told = state()
     question = EachControllerPoller(room)
     question.learn(None)
-    await question.ask()
+    await question.poll()
     assert {node: each.answers for node, each in told_last(told).items()} == {
         101: False,
         102: True,
@@ -175,7 +175,7 @@ async def test_addresses_without_ids_are_told_where_nobody_names_them(controller
     room, told = state(bootstrap_controllers=(HERE[101],))
     question = EachControllerPoller(room)
     question.learn(None)
-    await question.ask()
+    await question.poll()
     assert told_last(told) == {None: AskedController(None, "c:101", False, None, "connection refused")}
 
 
@@ -188,7 +188,7 @@ async def test_who_has_no_id_is_not_taken_for_another(controllers: Controllers) 
     room, told = state()
     question = EachControllerPoller(room)
     question.learn(None)
-    await question.ask()
+    await question.poll()
     event = told.last(ControllersAsked)
     assert isinstance(event, ControllersAsked)
     assert [(each.answers, each.since) for each in event.controllers] == [
@@ -226,5 +226,5 @@ async def test_a_voter_that_the_leader_lost_is_asked_too(controllers: Controller
     unheard = replace(second, log_end_offset=None, lag_records=None, caught_up_age_s=None)
     question.learn(replace(answer(), quorum=replace(answer().quorum, voters=(first, unheard, third))))
     assert question.is_troubled
-    await question.ask()
+    await question.poll()
     assert len(controllers.asked) == 3

@@ -34,7 +34,7 @@ class Stage:
 
     async def poll(self, *topics: Topic) -> CandidatesByTopic:
         self._snapshot = ClusterSnapshot(topics=TopicMap.of(topics))
-        await self._poller.ask()
+        await self._poller.poll()
         events = (event for event in reversed(self._events) if isinstance(event, EligibleLeadersObserved))
         return next((event.candidates for event in events), {})
 

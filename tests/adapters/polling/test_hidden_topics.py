@@ -77,7 +77,7 @@ class Login:
 
     async def look(self) -> list[str]:
         """The names of the topics after another answer."""
-        await self.question.ask()
+        await self.question.poll()
         return [each.name for each in self.reducer.snapshot.topics]
 
     @property
@@ -186,7 +186,7 @@ async def test_whether_there_are_more_topics_may_not_be_known(
         login.question = TopicsPoller(login.state, lambda new, gone, short: None)
         monkeypatch.setattr(mode_and_log_dirs, "describe_log_dirs", login.brokers.log_dirs)
         with pytest.raises(AuthorizationError):
-            await LogDirsPoller(login.state).ask_one(1)
+            await LogDirsPoller(login.state).poll_broker(1)
     assert await login.look() == ["orders"]
     assert login.faults == {HIDDEN: "needs Describe on Cluster to check for hidden topics"}
 

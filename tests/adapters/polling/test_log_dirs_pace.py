@@ -19,5 +19,5 @@ async def test_the_larger_the_answers_are_the_less_often_they_are_asked_for(
 
     monkeypatch.setattr(mode_and_log_dirs, "describe_log_dirs", told)
     question = LogDirsPoller(state()[0])
-    await question.ask()
+    await question.poll()
     assert question.period_s() == pytest.approx(period_s)

@@ -22,7 +22,7 @@ class Scripted(Poller):
     def period_s(self) -> float:
         return 0.0
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         if not self.outcomes:
             self.is_over.set()
             await asyncio.Event().wait()
@@ -33,7 +33,7 @@ class Scripted(Poller):
 
 
 async def run(question: Scripted) -> None:
-    task = asyncio.create_task(question.keep_asking())
+    task = asyncio.create_task(question.run())
     async with asyncio.timeout(PATIENCE_S):
         await question.is_over.wait()
     task.cancel()
@@ -57,15 +57,15 @@ async def test_one_missing_answer_is_no_fault_because_somebody_else_is_asked_at_
 async def test_a_fault_that_becomes_urgent_is_told_again_in_the_same_words() -> None:
     room, told = state()
     for is_urgent in (False, False, True, True):
-        room.failed("certificate", "broker 1", "ends in 7 days", is_urgent=is_urgent)
+        room.set_fault("certificate", "broker 1", "ends in 7 days", is_urgent=is_urgent)
     assert told.reasons("certificate") == ["ends in 7 days"] * 2
 
 
 async def test_faults_of_places_that_are_gone_end() -> None:
     room, told = state()
-    room.failed("log dirs", "broker 1", "no answer")
-    room.failed("log dirs", "broker 2", "no answer")
-    room.forget("log dirs", ["broker 2"])
+    room.set_fault("log dirs", "broker 1", "no answer")
+    room.set_fault("log dirs", "broker 2", "no answer")
+    room.clear_faults_except("log dirs", ["broker 2"])
     assert told.reasons("log dirs") == ["no answer", "no answer", None]
 
 
@@ -99,7 +99,7 @@ class Thirsty(Poller):
     def period_s(self) -> float:
         return 0.0
 
-    async def ask(self) -> None:
+    async def poll(self) -> None:
         self.rounds += 1
         self.moved.bytes_received += 1_000_000
         if self.rounds > 1:
@@ -112,7 +112,7 @@ async def test_nothing_but_the_vital_is_asked_while_the_limit_of_traffic_is_spen
     moved = LaneTraffic()
     room.pool.traffic = lambda: {Lane.WHOLE: moved}  # type: ignore[method-assign]
     patient, vital = Thirsty(room, moved), Thirsty(room, moved, is_vital=True)
-    tasks = [asyncio.create_task(question.keep_asking()) for question in (patient, vital)]
+    tasks = [asyncio.create_task(question.run()) for question in (patient, vital)]
     async with asyncio.timeout(PATIENCE_S):
         await patient.first_round.wait()
         await vital.asked_again.wait()

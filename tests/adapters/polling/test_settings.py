@@ -54,10 +54,10 @@ async def test_each_topic_is_asked_for_when_it_is_new(broker: Broker) -> None:
     room, told = state()
     question = SettingsPoller(room)
     question.on_names(["a", "b"], [], [])
-    await question.ask()
+    await question.poll()
     question.on_names(["c"], ["b"], [])
-    await question.ask()
-    await question.ask()
+    await question.poll()
+    await question.poll()
     assert broker.asked == [["a", "b"], ["c"]]
     event = told.last(SettingsChanged)
     assert isinstance(event, SettingsChanged)
@@ -73,12 +73,12 @@ async def test_what_matters_goes_first_in_bounded_batches_of_which_some_are_unde
     room.watched = frozenset(names[-1:])
     question.on_names(names, [], names[-3:])
     assert not question.all_asked.is_set()
-    await question.ask()
+    await question.poll()
     assert broker.asked[0][0] == names[-1]
     assert set(names[-3:]) == set(broker.asked[0][:3])
     assert [len(asked) for asked in broker.asked] == [BATCH] * AT_ONCE
     assert not question.all_asked.is_set()
-    await question.ask()
+    await question.poll()
     assert question.all_asked.is_set()
     assert sorted(chain.from_iterable(broker.asked)) == names
     assert broker.keys == {TOPIC_NAMES}
@@ -89,7 +89,7 @@ async def test_zookeeper_mode_brokers_get_small_batches(broker: Broker) -> None:
     poll_state.mode = Mode.ZOOKEEPER
     poller = SettingsPoller(poll_state)
     poller.on_names([f"t{i}" for i in range(2 * ZOOKEEPER_BATCH)], [], [])
-    await poller.ask()
+    await poller.poll()
     assert [len(batch) for batch in broker.asked] == [ZOOKEEPER_BATCH] * 2
 
 
@@ -106,7 +106,7 @@ async def test_a_withheld_request_ends_the_round_and_leaves_its_topics_due(
     poller = SettingsPoller(state()[0])
     poller.on_names([f"t{i}" for i in range(AT_ONCE * BATCH)], [], [])
     with pytest.raises(RequestWithheld):
-        await poller.ask()
+        await poller.poll()
     assert (len(attempts), poller.left) == (1, AT_ONCE * BATCH)
 
 
@@ -114,11 +114,11 @@ async def test_a_command_asks_only_for_what_says_how_bad_a_problem_is(broker: Br
     room, _ = state()
     question = SettingsPoller(room, is_thorough=False)
     question.on_names(["well", "short"], [], ["short"])
-    await question.ask()
+    await question.poll()
     question.on_names([], [], ["short", "well"])
-    await question.ask()
+    await question.poll()
     question.on_names(["short"], [], ["short"])
-    await question.ask()
+    await question.poll()
     assert broker.asked == [["short"], ["well"], ["short"]]
     assert broker.keys == {("min.insync.replicas",)}
 
@@ -128,16 +128,16 @@ async def test_a_command_asks_for_every_topic_where_brokers_are_strict(broker: B
     room, _ = state()
     question = SettingsPoller(room, is_thorough=False)
     question.on_names(["well", "short", "gone"], [], ["short"])
-    await question.ask()
+    await question.poll()
     question.on_names([], ["gone"], ["short"])
-    await question.ask()
+    await question.poll()
     question.on_releases(["4.4"])
     assert question.all_asked.is_set()
     question.on_releases(["4.4", "3.6"])
     assert not question.all_asked.is_set()
-    await question.ask()
+    await question.poll()
     question.on_names(["new"], [], ["short"])
-    await question.ask()
+    await question.poll()
     assert broker.asked == [["short"], ["well"], ["new"]]
 
 
@@ -146,19 +146,19 @@ async def test_a_command_asks_for_half_over_each_of_two_connections(broker: Brok
     question = SettingsPoller(room, is_thorough=False)
     names = [f"t{i:05}" for i in range(2 * BATCH + 1)]
     question.on_names(names, [], names)
-    assert question.has_more_to_ask
-    asking = asyncio.create_task(question.ask())
+    assert question.has_unrequested_topics
+    asking = asyncio.create_task(question.poll())
     await asyncio.sleep(0)
-    assert not question.has_more_to_ask
+    assert not question.has_unrequested_topics
     question.on_names(["new"], [], ["new"])
-    assert question.has_more_to_ask
+    assert question.has_unrequested_topics
     await asking
     assert broker.lanes == [Lane.BULK, Lane.WHOLE]
     assert [len(asked) for asked in broker.asked] == [BATCH + 1, BATCH]
-    assert question.has_more_to_ask
+    assert question.has_unrequested_topics
     await question.ask()
     assert broker.asked[-1] == ["new"]
-    assert not question.has_more_to_ask
+    assert not question.has_unrequested_topics
 
 
 async def test_one_answer_of_several_that_fails_costs_only_its_own_topics(broker: Broker) -> None:
@@ -167,7 +167,7 @@ async def test_one_answer_of_several_that_fails_costs_only_its_own_topics(broker
     question.on_names([f"t{i:05}" for i in range(2 * BATCH)], [], [])
     broker.fails_at = "t00000"
     with pytest.raises(NoResponseError):
-        await question.ask()
+        await question.poll()
     assert question.left == BATCH
     assert len([event for event in told if isinstance(event, SettingsChanged)]) == 1
 
@@ -179,7 +179,7 @@ async def test_a_topic_that_may_not_be_described_is_a_fault_and_stays_unknown(br
         29, "TOPIC_AUTHORIZATION_FAILED", "needs DescribeConfigs on Topic"
     )
     question.on_names(["open", "secret"], [], [])
-    await question.ask()
+    await question.poll()
     event = told.last(SettingsChanged)
     assert isinstance(event, SettingsChanged)
     assert set(event.settings) == {"open"}
@@ -192,13 +192,13 @@ async def test_a_broker_that_has_not_heard_of_a_topic_yet_is_asked_again(broker:
     for name in ("new", "gone"):
         broker.refuses[name] = RequestError(3, "UNKNOWN_TOPIC_OR_PARTITION", "no such topic")
     question.on_names(["new", "gone"], [], [])
-    await question.ask()
+    await question.poll()
     assert not any(isinstance(event, SettingsChanged) for event in told)
     assert question.period_s() > 0, "not at once: it needs a moment"
     question.on_names([], ["gone"], [])
     broker.refuses.clear()
-    await question.ask()
-    await question.ask()
+    await question.poll()
+    await question.poll()
     assert broker.asked == [["new", "gone"], ["new"]]
     event = told.last(SettingsChanged)
     assert isinstance(event, SettingsChanged)
@@ -211,11 +211,11 @@ async def test_a_failed_question_is_asked_again(broker: Broker) -> None:
     question.on_names(["a"], [], [])
     broker.error = NoResponseError("silent")
     with pytest.raises(NoResponseError):
-        await question.ask()
+        await question.poll()
     question.on_failure(NoResponseError("silent"))
     assert question.all_asked.is_set()
     broker.error = None
-    await question.ask()
+    await question.poll()
     assert broker.asked == [["a"]]
 
 
@@ -237,10 +237,10 @@ async def test_a_topic_that_ends_while_it_is_asked_for(
 
     broker.refuses = {"a": RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION")}
     monkeypatch.setattr(module, "fetch_topic_settings", describe_meanwhile)
-    await question.ask()
+    await question.poll()
     assert not any(isinstance(event, SettingsChanged) for event in told)
     broker.refuses = {}
     for _ in range(5):
-        await question.ask()
+        await question.poll()
     assert broker.asked == [["a"]] * asked
     assert sum(isinstance(event, SettingsChanged) for event in told) == asked - 1

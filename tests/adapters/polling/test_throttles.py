@@ -57,20 +57,20 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
 async def test_a_throttle_is_told_where_nothing_is_moved_until_it_is_taken_off(cluster: Cluster) -> None:
     rates, _, room, told, question = cluster
     room.is_moving = True
-    await question.ask()
+    await question.poll()
     assert told.reasons(THROTTLE) == [], "it belongs to a move, as far as is known"
     room.is_moving = False
-    await question.ask()
-    assert (told.reasons(THROTTLE), room.troubled(THROTTLE)) == ([LEFT], ["broker 2"])
+    await question.poll()
+    assert (told.reasons(THROTTLE), room.fault_locations(THROTTLE)) == ([LEFT], ["broker 2"])
     rates[2] = None
-    await question.ask()
+    await question.poll()
     assert told.reasons(THROTTLE) == [LEFT, None]
 
 
 def test_what_is_moved_is_known_where_the_metadata_log_is_followed() -> None:
     """Nobody asks for it then."""
     room, _ = state(live_log=True)
-    room.log.put(LogState.LIVE)
+    room.log.set_state(LogState.LIVE)
     still = topic("orders")
     for topics, is_moving in ((still, False), (replace(still, moving=(0,)), True)):
         MovesPoller(room, lambda of=topics: kraft([of])).on_covered()
@@ -85,30 +85,30 @@ async def test_reassignments_that_cannot_be_listed_may_be_running(monkeypatch: p
     room, _ = state()
     room.is_moving = False
     with pytest.raises(NoResponseError):
-        await MovesPoller(room).ask()
+        await MovesPoller(room).poll()
     assert room.is_moving
 
 
 async def test_a_broker_that_is_busy_is_soon_asked_again(cluster: Cluster) -> None:
     rates, _, room, told, question = cluster
-    await question.ask()
+    await question.poll()
     usual_s, rates[2] = question.period_s(), ""
-    await question.ask()
-    assert (told.reasons(THROTTLE), room.troubled(THROTTLE)) == ([LEFT], ["broker 2"])
+    await question.poll()
+    assert (told.reasons(THROTTLE), room.fault_locations(THROTTLE)) == ([LEFT], ["broker 2"])
     soon_s = question.period_s()
     assert soon_s < usual_s
     for _ in range(9):
-        await question.ask()
+        await question.poll()
     assert question.period_s() == usual_s, "it never answers, and the others are asked each time"
     rates[2] = None
-    await question.ask()
+    await question.poll()
     rates[2] = ""
-    await question.ask()
+    await question.poll()
     assert question.period_s() == soon_s
 
 
 async def test_a_rate_that_is_for_no_replica_slows_nothing(cluster: Cluster) -> None:
     _, lists, _, told, question = cluster
     lists["audit"] = ""
-    await question.ask()
+    await question.poll()
     assert told.reasons(THROTTLE) == []

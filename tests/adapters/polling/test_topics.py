@@ -30,7 +30,7 @@ async def test_names_are_told_before_an_answer_was_read_where_that_is_wanted(nam
     topics = [topic(f"t{number}", 100, isr=(1, 2)) for number in range(TOPICS)]
     raw = RawMetadata(VERSION, answer(VERSION, topics))
     asked = asyncio.create_task(asyncio.sleep(0, raw))
-    await TopicsPoller(room, on_names, asked, names_come_first=names_come_first).ask()
+    await TopicsPoller(room, on_names, asked, names_come_first=names_come_first).poll()
     assert sum(map(len, heard)) == TOPICS
     assert (len(heard) > 2) is names_come_first
 
@@ -50,7 +50,7 @@ async def test_others_have_their_turn_while_many_topics_are_noted(monkeypatch: p
     room, _ = state()
     raw = RawMetadata(VERSION, answer(VERSION, [topic(f"t{number}", 1) for number in range(TOPICS)]))
     running = asyncio.create_task(other())
-    await TopicsPoller(room, on_names, asyncio.create_task(asyncio.sleep(0, raw))).ask()
+    await TopicsPoller(room, on_names, asyncio.create_task(asyncio.sleep(0, raw))).poll()
     turns.set()
     await running
     first = order.index("noted 50")

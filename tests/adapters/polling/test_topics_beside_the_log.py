@@ -42,16 +42,16 @@ class Console:
 
     def log_is_given_up(self) -> None:
         self.reducer.apply([SourceState(LOG, "metadata log", "controllers", "no leader now", blocks=True)])
-        self.polling.state.log.put(LogState.STALE)
+        self.polling.state.log.set_state(LogState.STALE)
 
     def log_is_live(self) -> None:
         self.reducer.apply([SourceState(LOG, "metadata log", "controllers", None)])
         self.reducer.apply([TopicsReplaced(LOG, [state("orders")], is_complete=True)])
-        self.polling.state.log.put(LogState.LIVE)
+        self.polling.state.log.set_state(LogState.LIVE)
 
     async def shown(self) -> list[str]:
         """The topics on the screen after brokers were asked."""
-        await self.polling.topics.ask()
+        await self.polling.topics.poll()
         return [topic.name for topic in self.reducer.snapshot.topics]
 
 
@@ -85,7 +85,7 @@ async def test_what_brokers_did_not_tell_is_no_fault_once_the_log_tells_it(
     polling = console.polling
     for question in (polling.topics, polling.settings, polling.moving):
         question.on_failure(NoResponseError("silent"))
-    polling.state.failed("some topics", "cluster", "orders: broken")
+    polling.state.set_fault("some topics", "cluster", "orders: broken")
     assert len(console.reducer.snapshot.faults) == 5
     console.log_is_live()
     for question in (polling.topics, polling.settings, polling.moving):

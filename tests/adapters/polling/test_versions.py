@@ -25,9 +25,9 @@ async def test_releases_that_are_remembered_are_not_heard_anew(monkeypatch: pyte
     monkeypatch.setattr(mode_and_log_dirs, "mode_of", lambda _: Mode.KRAFT)
     room, _ = state()
     question = ModePoller(room)
-    await question.ask()
+    await question.poll()
     heard_at, is_up = room.heard_at, False
-    await question.ask()
+    await question.poll()
     assert room.heard_at == heard_at
 
 
@@ -45,14 +45,14 @@ async def test_only_who_was_silent_is_soon_asked_again(monkeypatch: pytest.Monke
     monkeypatch.setattr(mode_and_log_dirs, "mode_of", lambda _: Mode.KRAFT)
     room, events = state()
     question = ModePoller(room)
-    await question.ask()
+    await question.poll()
     assert (asked, question.period_s()) == ([1, 2, 3], mode_and_log_dirs.SILENT_AGAIN_S)
-    await question.ask()
+    await question.poll()
     assert (asked, question.period_s()) == ([1, 2, 3, 2], 2 * mode_and_log_dirs.SILENT_AGAIN_S), (
         "who stays silent can wait"
     )
     silent.clear()
-    await question.ask()
+    await question.poll()
     assert (asked, question.period_s()) == ([1, 2, 3, 2, 2], mode_and_log_dirs.KIND_PERIOD_S)
     assert events.reasons("broker versions") == ["h:1: connect: refused", None]
 
@@ -71,11 +71,11 @@ async def test_a_broker_that_lets_us_wait_is_not_called_well_meanwhile(
     monkeypatch.setattr(mode_and_log_dirs, "mode_of", lambda _: Mode.KRAFT)
     monkeypatch.setattr(mode_and_log_dirs, "LATE_S", 0.0)
     room, events = state()
-    asking = asyncio.create_task(ModePoller(room).ask())
+    asking = asyncio.create_task(ModePoller(room).poll())
     async with asyncio.timeout(10):
         while not events.reasons("broker versions"):  # noqa: ASYNC110 - it is told by another task
             await asyncio.sleep(0)
-    assert room.troubled("broker versions") == ["broker 2"]
+    assert room.fault_locations("broker versions") == ["broker 2"]
     answers.set()
     await asking
     assert events.reasons("broker versions") == ["no response yet", None]

@@ -43,12 +43,12 @@ class Asked:
 
     async def ask_whole(self, *topics: T, brokers: Sequence[int] = (1, 2, 3)) -> None:
         self._answer = answer(VERSION, topics, brokers=[(b, f"host{b}", 9092, None) for b in brokers])
-        await self.whole.ask()
+        await self.whole.poll()
         self.whole.bytes = LARGE
 
     async def ask_visible(self, *topics: T) -> None:
         self._answer = answer(VERSION, topics)
-        await self.visible.ask()
+        await self.visible.poll()
 
     async def _fetch(self, *_: object) -> RawMetadata:
         return RawMetadata(VERSION, self._answer)
@@ -58,12 +58,12 @@ class Asked:
         self.whole.bytes = LARGE
         self._answer = answer(VERSION, [topic("orders", 3, leader=leader)], controller=controller)
         self.told.clear()
-        await self.visible.ask()
+        await self.visible.poll()
         return topics_in(self.told)
 
     async def see_all(self, leader: int) -> None:
         self._answer = answer(VERSION, [topic("orders", 3, leader=leader)])
-        await self.whole.ask()
+        await self.whole.poll()
 
 
 def topics_in(told: Told) -> int:

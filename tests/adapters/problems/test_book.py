@@ -25,7 +25,7 @@ def test_what_is_explained_counts_for_nothing_and_makes_its_cause_as_severe():
     cause, effect = view.problems
     assert (cause.kind, cause.severity, cause.explained_by) == (Kind.BROKER_MISSING, Severity.RED, None)
     assert effect.explained_by == "broker-missing:3"
-    assert view.wrong == (cause,)
+    assert view.counted_problems == (cause,)
 
 
 def test_two_that_would_explain_each_other_are_not_both_gone():
@@ -64,9 +64,9 @@ def test_nothing_is_wrong_since_a_later_moment():
 
 def test_well_is_only_what_was_looked_at():
     book = ProblemBook()
-    assert not NOT_LOOKED.is_well
-    assert not book.take([], ("topics",), now=1.0).is_well
-    assert book.take([], (), now=2.0).is_well
+    assert not NOT_LOOKED.is_healthy
+    assert not book.take([], ("topics",), now=1.0).is_healthy
+    assert book.take([], (), now=2.0).is_healthy
 
 
 def test_since_when_a_group_is_in_trouble_is_not_known_by_when_it_was_seen_first():

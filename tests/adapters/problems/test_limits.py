@@ -32,14 +32,14 @@ def test_a_group_may_be_late_for_as_long_as_was_said(
 ) -> None:
     since = None if hours is None else NOW - hours * HOUR
     late = Problem(kind, About(group=group), Severity.AMBER, since)
-    assert LIMITS.left([late], NOW) == ([late] if is_told else [])
+    assert LIMITS.filter_problems([late], NOW) == ([late] if is_told else [])
 
 
 def test_a_kind_alone_stands_for_all_of_it() -> None:
     alone, late = (
         Problem(kind, About(topic="audit"), Severity.NOTE) for kind in (Kind.ONE_COPY, Kind.UNDER_REPLICATED)
     )
-    assert OwnLimits(ignore=("one-copy",)).left([alone, late], NOW) == [late]
+    assert OwnLimits(ignore=("one-copy",)).filter_problems([alone, late], NOW) == [late]
 
 
 @pytest.mark.parametrize(("kind", "in_sync"), [("one-copy", (1,)), ("under-replicated", (1, 2))])
@@ -48,20 +48,20 @@ def test_what_is_ignored_is_not_counted_among_many_either(kind: str, in_sync: tu
     names = [f"{prefix}-{number:03}" for prefix in ("audit", "test") for number in range(60)]
     seen = kraft([topic(name, [partition(0, replicas, isr=in_sync)]) for name in names])
     watch = ProblemWatch()
-    assert len(watch.look(seen, now=NOW).problems) == 51
+    assert len(watch.check(seen, now=NOW).problems) == 51
     watch = ProblemWatch()
     watch.limits = OwnLimits(ignore=(f"{kind}:test-*",))
-    *_, last = (problem for problem in watch.look(seen, now=NOW).problems if problem.about.place == "*")
+    *_, last = (problem for problem in watch.check(seen, now=NOW).problems if problem.about.place == "*")
     assert (last.effect.count or last.effect.partitions) == 10
     watch = ProblemWatch()
     watch.limits = OwnLimits(ignore=(f"{kind}:*-0[1-5]?",))
-    assert len(watch.look(seen, now=NOW).problems) == 20
+    assert len(watch.check(seen, now=NOW).problems) == 20
 
 
 async def test_a_cluster_obeys_those_of_its_profile() -> None:
     made = make_cluster(ConnectionConfig(bootstrap_servers=(Address("127.0.0.1", 1),), limits=LIMITS))
     seen = kraft([topic("test-a", [partition(0, (1,))]), topic("audit", [partition(0, (1,))])])
-    told = made.pictures.problems.look(seen, now=NOW).problems
+    told = made.pictures.problems.check(seen, now=NOW).problems
     assert [problem.key for problem in told] == ["one-copy:audit"]
 
 
@@ -71,7 +71,7 @@ def test_a_broker_that_is_ignored_does_not_hide_partitions_that_refuse_writes() 
         topic("orders", [partition(0, (1, 2, 3), isr=(1,))]),
     ]
     seen = kraft(topics, brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
-    assert [one.key for one in ProblemWatch().look(seen, now=NOW).wrong] == ["broker-missing:3"]
+    assert [one.key for one in ProblemWatch().check(seen, now=NOW).counted_problems] == ["broker-missing:3"]
     watch = ProblemWatch()
     watch.limits = OwnLimits(ignore=("broker-missing:3",))
-    assert [one.key for one in watch.look(seen, now=NOW).wrong] == ["under-min-isr:orders"]
+    assert [one.key for one in watch.check(seen, now=NOW).counted_problems] == ["under-min-isr:orders"]

@@ -49,7 +49,7 @@ class Cluster:
         for name, values in offsets.items():
             known = [(index, value) for index, value in enumerate(values) if value is not None]
             if known:
-                self.tracks[name].take(*zip(*known, strict=True), self.clock - late_s)
+                self.tracks[name].record_offsets(*zip(*known, strict=True), self.clock - late_s)
         for name, indexes in (failed or {}).items():
             self.tracks[name].fail(indexes)
         tick = Tick(
@@ -60,7 +60,7 @@ class Cluster:
             lambda _: self.patience_s,
             self.brokers,
         )
-        for _ in self.store.finish(tick, self.tracks):
+        for _ in self.store.record_tick(tick, self.tracks):
             pass
         self.view = self._view()
         return self.view
@@ -72,4 +72,4 @@ class Cluster:
         return self.view
 
     def _view(self) -> RatesView:
-        return self.store.view(EPOCH + self.number, self.clock, own=None, active_period_s=1.0)
+        return self.store.snapshot(EPOCH + self.number, self.clock, own=None, active_period_s=1.0)

@@ -13,7 +13,7 @@ class Script:
     def play(self, *numbers: float) -> ActivityChanges:
         for number in numbers:
             self._second += 1
-            self.changes.note(self._name, self._motion, number, 1e9 + self._second, self._second)
+            self.changes.add_sample(self._name, self._motion, number, 1e9 + self._second, self._second)
         return self.changes
 
 

@@ -22,7 +22,7 @@ def take(cluster: Cluster, *brokers: int) -> None:
     for broker in brokers:
         for at in (0, 2):
             counters = Counters(1000.0 * at, 10.0 * at, {"t": 300.0 * at}, {"t": 5.0 * at}, 0.5)
-            cluster.store.exact.take(broker, counters, cluster.clock - 2 + at)
+            cluster.store.exact.update(broker, counters, cluster.clock - 2 + at)
 
 
 def test_counters_are_used_instead_of_estimates_and_say_so() -> None:
@@ -41,22 +41,22 @@ def test_counters_are_used_instead_of_estimates_and_say_so() -> None:
 def test_how_idle_a_broker_is_now_comes_from_its_counter() -> None:
     rates = ExactRates()
     weeks_ns = 2e15
-    rates.take(1, Counters(handler_idle=0.97, handler_idle_ns=weeks_ns), 100.0)
-    rates.take(1, Counters(handler_idle=0.97, handler_idle_ns=weeks_ns + 0.25e9), 105.0)
-    assert rates.picture(105.0)[1].handler_idle == 0.05
-    rates.take(1, Counters(handler_idle=0.4, handler_idle_ns=1e9), 110.0)
-    assert rates.picture(110.0)[1].handler_idle == 0.4, "begun anew with its broker"
+    rates.update(1, Counters(handler_idle=0.97, handler_idle_ns=weeks_ns), 100.0)
+    rates.update(1, Counters(handler_idle=0.97, handler_idle_ns=weeks_ns + 0.25e9), 105.0)
+    assert rates.snapshot(105.0)[1].handler_idle == 0.05
+    rates.update(1, Counters(handler_idle=0.4, handler_idle_ns=1e9), 110.0)
+    assert rates.snapshot(110.0)[1].handler_idle == 0.4, "begun anew with its broker"
 
 
 def test_what_came_while_the_machine_slept_is_no_rate(monkeypatch: pytest.MonkeyPatch) -> None:
     rates = ExactRates()
-    rates.take(1, Counters(1000.0), 100.0)
+    rates.update(1, Counters(1000.0), 100.0)
     began = time.time()
     monkeypatch.setattr(time, "time", lambda: began + 8 * 3600)
-    rates.take(1, Counters(9e9), 105.0)
-    assert rates.picture(105.0) == {}
-    rates.take(1, Counters(9e9 + 500), 110.0)
-    assert rates.picture(110.0)[1].bytes_in == 100
+    rates.update(1, Counters(9e9), 105.0)
+    assert rates.snapshot(105.0) == {}
+    rates.update(1, Counters(9e9 + 500), 110.0)
+    assert rates.snapshot(110.0)[1].bytes_in == 100
 
 
 def test_counters_of_some_brokers_tell_of_those_only() -> None:
@@ -71,17 +71,17 @@ def test_counters_of_some_brokers_tell_of_those_only() -> None:
 def test_counters_that_begin_anew_or_grow_old_are_not_used() -> None:
     cluster = moving()
     take(cluster, 1)
-    cluster.store.exact.take(1, Counters(3.0, 1.0, {"t": 1.0}, {}, 0.5), cluster.clock + 1)
+    cluster.store.exact.update(1, Counters(3.0, 1.0, {"t": 1.0}, {}, 0.5), cluster.clock + 1)
     view = cluster.tick({"t": [60, 60]})
     assert view.bytes_per_s(1) is None
     take(cluster, 1)
-    assert cluster.store.exact.picture(cluster.clock + FRESH_S + 1) == {}
+    assert cluster.store.exact.snapshot(cluster.clock + FRESH_S + 1) == {}
 
 
 def test_own_traffic_is_a_mean_of_five_seconds() -> None:
     meter = Meter()
-    assert meter.take(0, 0, 100.0) is None
+    assert meter.update(0, 0, 100.0) is None
     for second in range(1, 20):
-        own = meter.take(7 * second, 700 * second, 100.0 + second)
+        own = meter.update(7 * second, 700 * second, 100.0 + second)
     assert own == (7, 700)
-    assert meter.take(7 * 19 + 50, 700 * 19, 120.0) == ((7 * 4 + 50) / 5, 560)
+    assert meter.update(7 * 19 + 50, 700 * 19, 120.0) == ((7 * 4 + 50) / 5, 560)

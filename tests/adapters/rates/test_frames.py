@@ -15,7 +15,7 @@ def pushed(frames: Frames, clock: float, values: list[float], limits: tuple[int,
 
 
 def tier(frames: Frames, number: int, slot: int = 0) -> list[float | None]:
-    return [frame.value(slot) for frame in frames.picture()[number]]
+    return [frame.value(slot) for frame in frames.snapshot()[number]]
 
 
 def test_coarse_moments_are_means() -> None:
@@ -30,14 +30,14 @@ def test_coarse_moments_are_means() -> None:
     assert len(coarse) == 2
     assert coarse == [155.5 - 5, 450.5]
     assert tier(frames, 2, slot=1) == [7.0, 7.0]
-    assert frames.picture()[1][-1].at == 1e9 + 600
+    assert frames.snapshot()[1][-1].at == 1e9 + 600
 
 
 def test_a_day_takes_no_more_than_its_moments() -> None:
     frames = Frames((Tier(1, 3), Tier(10, 4), Tier(30, 5)))
     for second in range(2000):
         pushed(frames, second, [1.0], (3, 4, 5))
-    assert [len(kept) for kept in frames.picture()] == [3, 4, 5]
+    assert [len(kept) for kept in frames.snapshot()] == [3, 4, 5]
 
 
 def test_a_mean_is_known_when_half_of_it_is() -> None:
@@ -88,5 +88,5 @@ def test_short_limits_are_kept() -> None:
     frames = Frames()
     for second in range(40):
         pushed(frames, second, [1.0], (20, 2, 0))
-    assert [len(kept) for kept in frames.picture()] == [20, 2, 0]
+    assert [len(kept) for kept in frames.snapshot()] == [20, 2, 0]
     assert frames.bytes == 22 * 4

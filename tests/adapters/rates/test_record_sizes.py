@@ -22,7 +22,7 @@ class Script:
     def sample(self, *places: tuple[int, int]) -> float | None:
         """Size and end offset of every partition."""
         self._at += 30.0
-        self.track.take(range(len(places)), [offset for _, offset in places], self._at)
+        self.track.record_offsets(range(len(places)), [offset for _, offset in places], self._at)
         self.observe({"t": {index: size for index, (size, _) in enumerate(places)}})
         return self.sizes.mean("t")
 
@@ -35,7 +35,7 @@ def test_growth_by_records() -> None:
     script = Script()
     assert script.sample((1000, 10)) is None
     assert script.sample((2000, 20)) == 100
-    assert script.sizes.picture() == {"t": 100}
+    assert script.sizes.snapshot() == {"t": 100}
 
 
 def test_no_growth_says_nothing() -> None:

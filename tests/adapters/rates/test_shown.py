@@ -50,6 +50,6 @@ def test_samples_count_by_their_length() -> None:
 
 def test_forgotten() -> None:
     made = shown(5, 5)
-    made.forget()
+    made.reset()
     assert made.value is None
     assert made.add(7, 1.0) == 7

@@ -104,9 +104,9 @@ def test_truncation_recreation_and_added_partitions_make_no_negative_and_no_spik
     cluster = Cluster(topic())
     cluster.ticks("t", 1000, 1010, 1020, 300, 310, 320)
     assert cluster.view.spark("t", 6) == (None, 10, 10, None, 10, 10)
-    cluster.tracks["t"].follow(topic(id_=b"2" * 16))
+    cluster.tracks["t"].update_metadata(topic(id_=b"2" * 16))
     cluster.ticks("t", 90_000, 90_010)
-    cluster.tracks["t"].follow(topic(leaders=(1, 2), id_=b"2" * 16))
+    cluster.tracks["t"].update_metadata(topic(leaders=(1, 2), id_=b"2" * 16))
     cluster.tick({"t": [90_020, 50_000]})
     view = cluster.tick({"t": [90_030, 50_010]})
     assert view.spark("t", 4) == (None, 10, None, 20)
@@ -144,11 +144,11 @@ def test_topics_that_rest_are_zero_until_there_is_doubt() -> None:
     cluster = Cluster(topic())
     cluster.ticks("t", 0, 10, 20, 20)
     track = cluster.tracks.pop("t")
-    cluster.store.rest(track)
+    cluster.store.mark_idle(track)
     assert cluster.tick({}).per_s("t") == 0
-    cluster.store.doubt(["t"])
+    cluster.store.mark_unknown(["t"])
     assert cluster.tick({}).per_s("t") is None
-    cluster.store.trust(["t"], CLOCK)
+    cluster.store.confirm_idle(["t"], CLOCK)
     assert cluster.tick({}).spark("t", 3) == (0, None, 0)
 
 
@@ -156,14 +156,14 @@ def test_a_topic_that_rested_and_moved_is_spread_over_the_time_between() -> None
     cluster = Cluster(topic())
     cluster.ticks("t", 0, 10, 20, 20)
     track = cluster.tracks.pop("t")
-    cluster.store.rest(track)
+    cluster.store.mark_idle(track)
     for _ in range(10):
         cluster.tick({})
     back = Cluster(topic()).tracks["t"]
-    back.knows(0, 20, CLOCK + 3.9)
-    back.take((0,), (120,), CLOCK + 13.9)
-    cluster.store.wake("t")
-    cluster.store.spread(back, CLOCK + 4, EPOCH + 14, CLOCK + 14)
+    back.set_baseline(0, 20, CLOCK + 3.9)
+    back.record_offsets((0,), (120,), CLOCK + 13.9)
+    cluster.store.mark_active("t")
+    cluster.store.backfill(back, CLOCK + 4, EPOCH + 14, CLOCK + 14)
     cluster.tracks["t"] = back
     view = cluster.tick({"t": [130]})
     assert view.spark("t", 13) == (10, 0, *(pytest.approx(10.0),) * 11)
@@ -182,20 +182,20 @@ def test_a_topic_that_is_gone_leaves_nothing_to_the_next_of_its_slot() -> None:
 
 def test_partitions_are_kept_only_while_somebody_looks() -> None:
     cluster = Cluster(topic("t", (1, 2)), topic("u"))
-    cluster.store.partitions.keep([("t", 2)])
+    cluster.store.partitions.select_topics([("t", 2)])
     for n in range(7):
         view = cluster.tick({"t": [n * 10, n * 30], "u": [n]})
     assert view.spark(("t", 1), 3) == (30, 30, 30)
     assert view.per_s(("t", 0)) == 10
     assert view.per_s(("u", 0)) is None
     assert cluster.tick({"t": [70, None], "u": [8]}).spark(("t", 1), 2) == (30, None)
-    cluster.store.partitions.keep([])
+    cluster.store.partitions.select_topics([])
     assert cluster.tick({"t": [80, 240]}).per_s(("t", 0)) is None
 
 
 def test_at_most_5000_partitions_have_a_history() -> None:
     cluster = Cluster(topic("a", (1,) * 3000), topic("b", (1,) * 3000))
-    cluster.store.partitions.keep([("a", 3000), ("b", 3000)], [("on screen", 10)])
+    cluster.store.partitions.select_topics([("a", 3000), ("b", 3000)], [("on screen", 10)])
     assert cluster.store.partitions.left_out == 1000
     cluster.tick({"a": [0] * 3000, "b": [0] * 3000})
     view = cluster.tick({"a": [1] * 3000, "b": [1] * 3000})

@@ -56,7 +56,7 @@ class Studio:
         self.views.append(self.rates.tick({"topic-1": [7 * number, number], "topic-2": [number // 9]}))
         self.recorder.rates(self.views[-1])
         self.now += 0.5
-        self.recorder.beat(SourceHealth(0.2))
+        self.recorder.tick(SourceHealth(0.2))
         self.lived.append((self.now, picture(self.reducer.snapshot)))
 
     def seconds(self, count: int) -> None:

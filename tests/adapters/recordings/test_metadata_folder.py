@@ -271,7 +271,7 @@ def test_it_is_the_state_of_the_image(folder: Folder) -> None:
     image, told = MetadataImage(), dict[str, Any]()
     for path in sorted(folder.path.glob("*.log")):
         for batch in batches(path.read_bytes()):
-            for event in image.take(batch, seen_at=0.0):
+            for event in image.apply_batch(batch, seen_at=0.0):
                 told.update({each.name: each.table for each in getattr(event, "topics", ())})
     player = Player(MetadataFolder(folder.path))
     player.seek(player.tape.ends_at)

@@ -87,7 +87,7 @@ class Story:
             self.studio.now += 1
             offset = int(self.studio.now)
             self.tell(QuorumObserved(self.stamp, Quorum(101, 1, offset, (), ())))
-            self.studio.recorder.beat(SourceHealth(0.1))
+            self.studio.recorder.tick(SourceHealth(0.1))
 
     @property
     def stamp(self) -> Stamp:
@@ -182,7 +182,7 @@ def test_the_next_problem_is_something_new(story: Story, path: Path) -> None:
     player.seek(left - 50)
 
     def found() -> float | None:
-        while (is_found := player.look_for_problem(most=3)) is None:
+        while (is_found := player.find_next_problem(most=3)) is None:
             pass
         return player.at if is_found else None
 
@@ -199,9 +199,9 @@ def test_time_in_which_nothing_was_recorded_is_passed_over(path: Path) -> None:
     second.seconds(10)
     second.recorder.close()
     player = Player(Recording(path))
-    assert player.hole_ends_at is None
+    assert player.gap_ends_at is None
     player.play_until(first.now)
-    assert player.hole_ends_at == second.lived[0][0]
+    assert player.gap_ends_at == second.lived[0][0]
     player.play_until(second.now)
     assert picture(player.snapshot) == second.lived[-1][1]
     openings = [step for step in Recording(path).steps(0) if isinstance(step, Opening)]

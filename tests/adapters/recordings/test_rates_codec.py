@@ -29,12 +29,12 @@ class Recorded:
         store = cluster.store
         self.frames = (store.topics.frames, store.totals.slots.frames)
         for frames in self.frames:
-            frames.changes()
+            frames.drain_changes()
 
     def take(self) -> RatesView:
         blobs: Blobs = []
         view = self.cluster.view
-        notes = [frames.changes() for frames in self.frames]
+        notes = [frames.drain_changes() for frames in self.frames]
         payload = join(write_moment(view, self.written, *notes, blobs), blobs)
         self.written = view
         self.bytes.append(len(payload))
@@ -81,20 +81,20 @@ def test_a_replay_has_the_rates_that_were_there(seed: int) -> None:
     cluster = Cluster(*(topic(name, (1, 2, 3)) for name in names))
     recorded = Recorded(cluster)
     store, offsets = cluster.store, {name: [0, 0, 0] for name in names}
-    store.partitions.keep([("t0", 3), ("t1", 2)])
+    store.partitions.select_topics([("t0", 3), ("t1", 2)])
     for _ in range(330):
         happens = rng.random()
         if happens < 0.02:
             store.forget([rng.choice(names)])
         elif happens < 0.06:
-            store.rest(cluster.tracks[rng.choice(names)])
+            store.mark_idle(cluster.tracks[rng.choice(names)])
         elif happens < 0.1:
-            store.trust([rng.choice(names), "elsewhere"], cluster.clock - 5)
+            store.confirm_idle([rng.choice(names), "elsewhere"], cluster.clock - 5)
         elif happens < 0.12:
-            store.spread(cluster.tracks[rng.choice(names)], cluster.clock - 30, 0.0, cluster.clock)
+            store.backfill(cluster.tracks[rng.choice(names)], cluster.clock - 30, 0.0, cluster.clock)
         elif happens < 0.13:
             cluster.brokers = {1: True, 2: rng.choice([True, False, None])}
-            store.exact.take(1, Counters(bytes_in=cluster.clock, topic_bytes_in={"t0": 1.0}), cluster.clock)
+            store.exact.update(1, Counters(bytes_in=cluster.clock, topic_bytes_in={"t0": 1.0}), cluster.clock)
         for name in names:
             if rng.random() < 0.5:
                 offsets[name] = [offset + rng.randint(0, 9) for offset in offsets[name]]
@@ -107,7 +107,7 @@ def test_a_replay_has_the_rates_that_were_there(seed: int) -> None:
 def test_rates_are_the_same_after_beginning_in_the_middle() -> None:
     cluster = Cluster(topic("a", (1, 2)), topic("b", (3,)))
     recorded = Recorded(cluster)
-    cluster.store.partitions.keep([("a", 2)])
+    cluster.store.partitions.select_topics([("a", 2)])
     for second in range(350):
         cluster.tick({"a": [second * 3, second], "b": [0]})
         recorded.take()
@@ -140,7 +140,7 @@ def test_what_does_not_move_takes_no_room() -> None:
 def test_own_traffic_and_clock() -> None:
     cluster = Cluster(topic("a"))
     cluster.tick({"a": [1]})
-    view = cluster.store.view(5.0, CLOCK, own=OwnTraffic(1.5, 2.5), active_period_s=3.0)
+    view = cluster.store.snapshot(5.0, CLOCK, own=OwnTraffic(1.5, 2.5), active_period_s=3.0)
     blobs: Blobs = []
     state = RatesState()
     read_moment(state, write_moment(view, EMPTY_VIEW, [], [], blobs), blobs)

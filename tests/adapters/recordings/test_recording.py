@@ -59,7 +59,7 @@ def play(steps: list[Step]) -> tuple[Reducer, dict[float, dict[str, object]]]:
     reducer, shown = Reducer(), dict[float, dict[str, object]]()
     for step in steps:
         if isinstance(step, Opening):
-            reducer = Reducer.recalling(step.memory)
+            reducer = Reducer.from_checkpoint(step.memory)
             shown[step.at] = picture(reducer.snapshot)
         elif isinstance(step, Batch):
             reducer.apply(step.events)
@@ -120,7 +120,7 @@ def test_a_killed_recorder_leaves_all_but_the_last_moment(
     for cut in (last + 1, last + 20, last + 50, len(whole) - 1):
         path.write_bytes(whole[:cut])
         recording = Recording(path)
-        assert recording.is_cut_short
+        assert recording.is_truncated
         assert not recording.is_damaged
         assert recording.ends_at == studio.lived[-2][0]
         assert play(list(recording.steps(0)))[1] == dict(studio.lived[:-1])
@@ -239,7 +239,7 @@ def test_a_recording_is_gone_on_with(path: Path, studio_of: Callable[..., Studio
     second.seconds(30)
     second.recorder.close()
     recording = Recording(path)
-    assert not recording.is_cut_short
+    assert not recording.is_truncated
     _, shown = play(list(recording.steps(0)))
     assert shown == dict(first.lived) | dict(second.lived)
     assert [c.begins_anew for c in recording.index.chapters] == [True, False, True]
@@ -268,7 +268,7 @@ def test_another_cluster_is_refused(path: Path, studio_of: Callable[..., Studio]
     studio.reducer.apply(studio.batches[0])
     studio.reducer.apply([ClusterIdentified(stamp(), "another", None)])
     with pytest.raises(WrongCluster, match="use another file"):
-        studio.recorder.beat(SourceHealth())
+        studio.recorder.tick(SourceHealth())
     assert path.read_bytes() == before
 
 

@@ -110,7 +110,7 @@ def test_leaps_at_once_add_up(watch: Callable[..., Watched], studio: Studio) -> 
     watched = watch(is_running=False)
     begins_at = studio.lived[0][0]
     for seconds in (3.0, 3.0, -2.0):
-        watched.feed.leap(seconds)
+        watched.feed.seek_by(seconds)
     watched.until(lambda: watched.feed.playing.at == begins_at + 4.0)
 
 
@@ -139,7 +139,7 @@ def test_where_nothing_can_be_read_no_problem_is_looked_for(
     watched = watch(is_running=False)
     watched.feed.seek(studio.now)
     watched.until(lambda: bool(watched.said))
-    watched.feed.play_at(2)
+    watched.feed.scale_speed(2)
     watched.until(lambda: watched.feed.playing.speed == 2)
     assert watched.said == ["the recording is corrupt"]
     assert watched.feed.playing.at == studio.lived[0][0]
@@ -160,9 +160,9 @@ def test_one_that_loops_begins_again_where_it_began(watch: Callable[..., Watched
 
 def test_speed_is_bounded(watch: Callable[..., Watched]) -> None:
     watched = watch(is_running=False)
-    assert watched.feed.play_at(1e9) == MOST_SPEED
+    assert watched.feed.scale_speed(1e9) == MOST_SPEED
     watched.until(lambda: watched.feed.playing.speed == MOST_SPEED)
-    assert watched.feed.play_at(1e-9) == 0.25
+    assert watched.feed.scale_speed(1e-9) == 0.25
 
 
 def test_nobody_can_be_asked(watch: Callable[..., Watched]) -> None:

@@ -53,7 +53,7 @@ def test_in_a_real_incident_as_it_was_recorded_before_and_as_it_is_now(
             studio.reducer.apply(events)
             studio.recorder.events(events)
         elif isinstance(step, HealthRecorded):
-            studio.recorder.beat(step.pulse)
+            studio.recorder.tick(step.pulse)
     studio.recorder.close()
     tape, read = Recording(tmp_path / "r"), list[bytes]()
     assert_jumps_arrive(tape)

@@ -70,7 +70,7 @@ def test_a_proxy_that_refuses_a_login_is_told_it_three_times(
         clock.now += DAY
         refused()
         assert there.refused == 3
-        route.wish()
+        route.retry_now()
         refused()
         refused()
         assert there.refused == 4
@@ -96,7 +96,7 @@ def test_ssh_is_not_let_in_again_and_again(
                 route.open(Address(f"b{broker}", 9092), 5)
     asked = (tmp_path / "ssh.log").read_text().count("asked")
     assert asked == expected
-    route.wish()
+    route.retry_now()
     with pytest.raises(HopFailed):
         route.open(BROKER, 5)
     assert (tmp_path / "ssh.log").read_text().count("asked") == asked + 1
@@ -126,7 +126,7 @@ def test_a_registry_that_refuses_a_login_is_told_it_three_times(clock: Clock) ->
         def refused() -> None:
             there = WebServer(parse_web_address(url, "no address"), 5, None, None)
             with pytest.raises(HTTPError) as caught:
-                there.ask("/subjects")
+                there.request("/subjects")
             with caught.value as error:
                 assert (error.code, error.read()) == (401, b"who are you?")
 

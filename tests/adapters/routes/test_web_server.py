@@ -78,9 +78,9 @@ def test_one_connection_serves_many_questions() -> None:
     with serving() as server:
         asking = WebServer(server.address, 20, None, None)
         for _ in range(3):
-            assert asking.ask("/a") == b"[1]"
+            assert asking.request("/a") == b"[1]"
             with pytest.raises(HTTPError) as caught:
-                asking.ask("/unknown")
+                asking.request("/unknown")
             caught.value.close()
         assert len(server.connections) == 1
 
@@ -89,7 +89,7 @@ def test_a_connection_that_the_server_closed_is_not_used() -> None:
     with serving() as server:
         asking = WebServer(server.address, 20, None, None)
         for count in (1, 2):
-            assert asking.ask("/a") == b"[1]"
+            assert asking.request("/a") == b"[1]"
             assert len(server.connections) == count
             server.shutdown_request(server.connections[-1])
 
@@ -97,7 +97,7 @@ def test_a_connection_that_the_server_closed_is_not_used() -> None:
 def test_also_through_a_proxy() -> None:
     with serving() as server, Socks() as proxy:
         asking = WebServer(server.address, 20, parse_via(f"socks5://{proxy.address}"), None)
-        assert [asking.ask("/a") for _ in range(3)] == [b"[1]"] * 3
+        assert [asking.request("/a") for _ in range(3)] == [b"[1]"] * 3
         assert len(proxy.asked) == 1
 
 
@@ -112,9 +112,9 @@ def test_half_an_answer_is_none() -> None:
         asking = WebServer(server.address, 0.3, None, None)
         until = time.monotonic() + 20
         with pytest.raises((TimeoutError, http.client.IncompleteRead)):
-            asking.ask("/half")
+            asking.request("/half")
         assert time.monotonic() < until
-        assert asking.ask("/a") == b"[1]"
+        assert asking.request("/a") == b"[1]"
 
 
 def test_a_registry_with_a_certificate_of_the_brokers_authority(tmp_path: Path) -> None:

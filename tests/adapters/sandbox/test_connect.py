@@ -50,7 +50,7 @@ def test_a_sandbox_that_is_there_gets_one_and_keeps_it(
         state = load_state(tmp_path)
         assert state is not None
         assert [node.name for node in state.nodes] == ["broker-1", "zookeeper-1", "connect-1"]
-        assert len(state.of_role(Role.CONNECT)) == 1
+        assert len(state.nodes_with_role(Role.CONNECT)) == 1
 
 
 def test_its_connectors_are_of_its_own_release() -> None:

@@ -143,4 +143,4 @@ def test_ids_are_of_the_kind_that_tools_take() -> None:
 def test_nodes_are_named_as_documented() -> None:
     names = [node.name for node in state_of(Mode.KRAFT).nodes]
     assert names == ["broker-1", "broker-2", "broker-3", "controller-101", "controller-102", "controller-103"]
-    assert [node.name for node in state_of(Mode.ZOOKEEPER).of_role(Role.ZOOKEEPER)] == ["zookeeper-1"]
+    assert [node.name for node in state_of(Mode.ZOOKEEPER).nodes_with_role(Role.ZOOKEEPER)] == ["zookeeper-1"]

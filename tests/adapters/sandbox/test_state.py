@@ -78,7 +78,7 @@ def test_states_of_nodes_come_from_their_processes(tmp_path: Path, state: Sandbo
     assert status.bootstrap_controllers == "127.0.0.1:20002"
     assert status.zookeeper is None
     assert status.is_running
-    assert not status.is_whole
+    assert not status.is_fully_running
 
 
 def test_what_outlived_its_owner_is_orphaned(tmp_path: Path, state: SandboxState) -> None:

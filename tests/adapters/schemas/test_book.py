@@ -24,7 +24,7 @@ class Reader:
         self.book = SubjectCache(SubjectRegistry(url, 5), self._told.set, clock)
 
     async def look(self, wish: ShownSubjects) -> None:
-        self.book.look_at(wish)
+        self.book.set_visible(wish)
         while self.book._tasks:
             self._told.clear()
             await self._told.wait()

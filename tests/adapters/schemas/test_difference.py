@@ -146,5 +146,5 @@ message Order {
     assert changes("PROTOBUF", kept, text.replace("bool", "int32")) == [
         "~ Order.cash: bool = 5 in oneof paid → int32 = 5 in oneof paid"
     ]
-    assert Version("orders-value", 1, 1, "PROTOBUF", kept).laid_out.partition("\n")[2] == text
-    assert Version("orders-value", 1, 1, "PROTOBUF", "none").laid_out == "none"
+    assert Version("orders-value", 1, 1, "PROTOBUF", kept).formatted_text.partition("\n")[2] == text
+    assert Version("orders-value", 1, 1, "PROTOBUF", "none").formatted_text == "none"

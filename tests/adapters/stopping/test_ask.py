@@ -36,14 +36,14 @@ def check(brokers: LivingBrokers, *nodes: int, known: ClusterSnapshot | None = N
 
 
 def blocks(judgement: Judgement, node: int = 1) -> list[tuple[ReasonKind, tuple[int, ...]]]:
-    verdict = judgement.of(node)
+    verdict = judgement.verdict_for(node)
     assert verdict is not None
     return [(reason.kind, reason.waits_for) for reason in verdict.blocks]
 
 
 async def test_all_are_asked_twice() -> None:
     brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL))
-    assert (await check(brokers).look()).may_stop
+    assert (await check(brokers).check()).may_stop
     asked = [node for node, key in brokers.asked if key == ApiKey.METADATA]
     assert sorted(filter(None, asked)) == [1, 1, 2, 2, 3, 3]
 
@@ -51,54 +51,54 @@ async def test_all_are_asked_twice() -> None:
 @pytest.mark.parametrize("doubting", [1, 2, 3])
 async def test_a_copy_is_in_sync_if_all_brokers_say_so(doubting: int) -> None:
     brokers = LivingBrokers({**dict.fromkeys((1, 2, 3), WELL), doubting: SHORT})
-    found = await check(brokers).look()
+    found = await check(brokers).check()
     assert blocks(found) == [(ReasonKind.REFUSES_WRITES, (3,))]
     assert blocks(found, 3) == []
 
 
 async def test_one_that_does_not_answer_counts_for_nothing() -> None:
-    found = await check(LivingBrokers(dict.fromkeys((1, 2), WELL))).look()
+    found = await check(LivingBrokers(dict.fromkeys((1, 2), WELL))).check()
     assert blocks(found) == [(ReasonKind.REFUSES_WRITES, (3,)), (ReasonKind.UNKNOWN, (3,))]
 
 
 async def test_one_that_is_away_is_not_asked() -> None:
     known = replace(snapshot(), brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
     brokers = LivingBrokers(dict.fromkeys((1, 2), WELL))
-    assert blocks(await check(brokers, known=known).look()) == [(ReasonKind.REFUSES_WRITES, (3,))]
+    assert blocks(await check(brokers, known=known).check()) == [(ReasonKind.REFUSES_WRITES, (3,))]
     assert 3 not in {node for node, _ in brokers.asked}
 
 
 async def test_a_yes_has_to_last_for_two_looks() -> None:
     brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL))
     asking = check(brokers, 1)
-    assert (await asking.look()).may_stop
+    assert (await asking.check()).may_stop
     brokers.topics[1] = SHORT
-    assert not (await asking.look()).may_stop
+    assert not (await asking.check()).may_stop
     brokers.topics[1] = WELL
-    assert not (await asking.look()).may_stop
-    assert (await asking.look()).may_stop
+    assert not (await asking.check()).may_stop
+    assert (await asking.check()).may_stop
 
 
 async def test_nobody_answers() -> None:
     with pytest.raises(NoResponseError):
-        await check(LivingBrokers({})).look()
+        await check(LivingBrokers({})).check()
 
 
 async def test_the_quorum_is_asked_itself() -> None:
     brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), voters={101: 0, 102: 0, 103: 2600})
-    found = await check(brokers).look()
+    found = await check(brokers).check()
     assert blocks(found, 101) == [(ReasonKind.NO_MAJORITY, (103,))]
     assert blocks(found, 103) == []
 
 
 async def test_a_leader_that_answers_counts_more_than_that_there_was_none() -> None:
     known = replace(snapshot(), has_no_controller=True)
-    assert (await check(LivingBrokers(dict.fromkeys((1, 2, 3), WELL)), known=known).look()).may_stop
+    assert (await check(LivingBrokers(dict.fromkeys((1, 2, 3), WELL)), known=known).check()).may_stop
 
 
 async def test_a_quorum_that_does_not_answer_is_not_known() -> None:
     brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
-    verdict = (await check(brokers).look()).of(1)
+    verdict = (await check(brokers).check()).verdict_for(1)
     assert verdict is not None
     assert [reason.unseen for reason in verdict.blocks] == [Unseen.CONTROLLERS]
 
@@ -106,7 +106,7 @@ async def test_a_quorum_that_does_not_answer_is_not_known() -> None:
 async def test_who_may_not_ask_for_the_quorum_takes_what_is_known() -> None:
     refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
     brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
-    assert (await check(brokers).look()).may_stop
+    assert (await check(brokers).check()).may_stop
 
 
 async def test_a_no_says_how_long_it_takes_at_this_pace(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -118,36 +118,36 @@ async def test_a_no_says_how_long_it_takes_at_this_pace(monkeypatch: pytest.Monk
         return ask.Gaps(next(now), {("orders", 1, 3): next(left)})
 
     monkeypatch.setattr(ask, "measure", measured)
-    verdict = (await check(brokers).look()).of(1)
+    verdict = (await check(brokers).check()).verdict_for(1)
     assert verdict is not None
     assert [reason.ready_in_s for reason in verdict.blocks] == [20.0]
 
 
 async def test_a_controller_is_not_stopped_while_the_quorum_does_not_answer() -> None:
     brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
-    assert not (await check(brokers, 102).look()).may_stop
+    assert not (await check(brokers, 102).check()).may_stop
 
 
 async def test_controllers_that_were_not_known_take_two_looks_as_well() -> None:
     brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
     asking = check(brokers)
-    await asking.look()
+    await asking.check()
     brokers.quorum_error = None
-    assert blocks(await asking.look(), 102) == [(ReasonKind.UNKNOWN, ())]
-    assert blocks(await asking.look(), 102) == []
+    assert blocks(await asking.check(), 102) == [(ReasonKind.UNKNOWN, ())]
+    assert blocks(await asking.check(), 102) == []
 
 
 async def test_who_will_never_be_told_of_the_controllers_could_not_look() -> None:
     refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
     brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
-    found = await check(brokers, 1, known=replace(snapshot(), quorum=None)).look()
+    found = await check(brokers, 1, known=replace(snapshot(), quorum=None)).check()
     (block,) = found.blocks
     assert (found.answer, block.is_permanent, block.detail) == ("unknown", True, str(refusal))
 
 
 async def looks_taken(asking: StopCheck, brokers: LivingBrokers) -> int:
     brokers.asked.clear()
-    await asking.look()
+    await asking.check()
     return brokers.asked.count((1, ApiKey.METADATA))
 
 
@@ -159,7 +159,7 @@ async def test_a_yes_from_before_a_failure_or_of_long_ago_confirms_nothing(
     assert [await looks_taken(asking, brokers) for _ in range(2)] == [2, 1]
     well, brokers.topics = brokers.topics, {}
     with pytest.raises(NoResponseError):
-        await asking.look()
+        await asking.check()
     brokers.topics = well
     assert await looks_taken(asking, brokers) == 2
     monkeypatch.setattr(ask, "TOO_OLD_S", -1)

@@ -31,7 +31,7 @@ async def test_a_broker_that_does_not_tell_is_left_out() -> None:
 )
 def test_the_pace_between_two_looks(before: int, now: int, expected: float | None) -> None:
     copy = ("orders", 1, 3)
-    found = with_pace(judge(LACKING), Gaps(100.0, {copy: before}), Gaps(110.0, {copy: now})).of(1)
+    found = with_pace(judge(LACKING), Gaps(100.0, {copy: before}), Gaps(110.0, {copy: now})).verdict_for(1)
     assert found is not None
     assert [reason.ready_in_s for reason in found.blocks] == [expected]
 
@@ -44,6 +44,6 @@ def test_the_slowest_broker_says_how_long_it_takes(of_second: int | None, expect
     now = Gaps(110.0, {third: 100}, frozenset((second,)))
     if of_second is not None:
         now = Gaps(110.0, {second: of_second, third: 100})
-    found = with_pace(alone, Gaps(100.0, {second: 900, third: 900}), now).of(1)
+    found = with_pace(alone, Gaps(100.0, {second: 900, third: 900}), now).verdict_for(1)
     assert found is not None
     assert [reason.ready_in_s for reason in found.blocks] == [expected]

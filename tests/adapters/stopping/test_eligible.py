@@ -11,7 +11,7 @@ SNAPSHOT = kraft([topic("orders", ROWS)])
 
 def blocks(nodes: tuple[int, ...] | None, *answering: int) -> tuple[Reason, ...]:
     eligible = {("orders", 0): frozenset((2,))}
-    found = with_eligible(judge(SNAPSHOT, nodes), eligible, answering).of(1)
+    found = with_eligible(judge(SNAPSHOT, nodes), eligible, answering).verdict_for(1)
     assert found is not None
     return found.blocks
 

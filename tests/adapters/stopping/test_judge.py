@@ -36,7 +36,7 @@ def orders(
 
 
 def verdict(snapshot: ClusterSnapshot, node: int = 1, **asked: int | Sequence[int]) -> Verdict:
-    found = judge(snapshot, **asked).of(node)  # type: ignore[arg-type]
+    found = judge(snapshot, **asked).verdict_for(node)  # type: ignore[arg-type]
     assert found is not None
     return found
 

@@ -71,7 +71,7 @@ def on_zookeeper() -> ClusterSnapshot:
 
 
 async def verdict_of(checking: StopCheck) -> Verdict:
-    return (await checking.look()).verdicts[0]
+    return (await checking.check()).verdicts[0]
 
 
 @pytest.mark.parametrize(("error", "is_permanent"), [(NoResponseError("timed out"), False), (DENIED, True)])
@@ -104,10 +104,10 @@ async def test_listings_are_reused_until_they_expire(
     brokers: LivingBrokers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     checking = check(brokers, 1)
-    await checking.look()
+    await checking.check()
     assert brokers.asked.count((1, ApiKey.DESCRIBE_LOG_DIRS)) == 1
     monkeypatch.setattr(probes, "LISTING_MAX_AGE_S", -1)
-    await checking.look()
+    await checking.check()
     assert brokers.asked.count((1, ApiKey.DESCRIBE_LOG_DIRS)) == 2
 
 

@@ -21,12 +21,12 @@ class Looks:
     def __init__(self, *nodes: Node, wrong: Collection[str] = ()) -> None:
         self.nodes = {node.id: node for node in nodes}
         self.now = 1_000.0
-        self.round = Round().after(nodes, wrong, self.now)
+        self.round = Round().advance(nodes, wrong, self.now)
 
     def look(self, *nodes: Node, wrong: Collection[str] = (), later_s: float = 1.0) -> Round:
         self.now += later_s
         self.nodes |= {node.id: node for node in nodes}
-        self.round = self.round.after(self.nodes.values(), wrong, self.now)
+        self.round = self.round.advance(self.nodes.values(), wrong, self.now)
         return self.round
 
     def restart(self, node: Node) -> Round:
@@ -101,7 +101,7 @@ def test_a_controller_that_leads_no_more_at_its_turn_has_gone_however_soon_it_wa
 def test_an_election_before_its_turn_is_no_restart() -> None:
     looks = Looks(*VOTERS)
     round = looks.look(replace(VOTERS[0], is_active=True), replace(VOTERS[1], is_active=False))
-    assert [turn.node.id for turn in round.at(Stage.TO_GO)] == [102, 103, 101]
+    assert [turn.node.id for turn in round.in_stages(Stage.TO_GO)] == [102, 103, 101]
 
 
 def test_a_broker_that_was_only_silent_has_not_been_restarted() -> None:
@@ -173,11 +173,11 @@ def test_without_a_verdict_nobody_is_sent() -> None:
 
 def test_who_is_left_out_is_not_waited_for_and_can_come_back() -> None:
     looks = Looks(replace(ONE, is_up=False), TWO)
-    looks.round = looks.round.turned(1, looks.now)
+    looks.round = looks.round.toggle_excluded(1, looks.now)
     assert looks.look().advice is Advice.STOP
     looks.restart(TWO)
     assert looks.round.advice is Advice.DONE
-    looks.round = looks.round.turned(1, looks.now)
+    looks.round = looks.round.toggle_excluded(1, looks.now)
     assert looks.look().turns[1].stage is Stage.AWAY
 
 
@@ -187,7 +187,7 @@ def test_the_time_until_all_is_in_sync_follows_from_the_pace(behind: int, left_s
     looks.look(replace(ONE, is_up=False))
     looks.look(replace(ONE, behind=28))
     looks.look(replace(ONE, behind=behind), later_s=10)
-    assert looks.round.turns[1].left_s(looks.now) == (None if left_s is None else pytest.approx(left_s))
+    assert looks.round.turns[1].remaining_s(looks.now) == (None if left_s is None else pytest.approx(left_s))
 
 
 @pytest.mark.parametrize(("asked_about", "first"), [(3, 3), (102, 1), (None, 1)])
@@ -202,11 +202,11 @@ def test_who_was_asked_about_goes_first_unless_it_is_the_active_controller(
 
 def test_nodes_wait_for_any_other_one_but_not_for_those_that_go_with_them() -> None:
     looks = Looks(ONE, TWO, THREE)
-    assert not looks.round.holds({1, 3})
+    assert not looks.round.should_hold({1, 3})
     away = looks.look(replace(ONE, is_up=False))
-    assert (away.holds({3}), away.holds({2, 3}), away.holds({1, 3})) == (True, True, False)
-    assert looks.look(ONE).holds({1, 3})
+    assert (away.should_hold({3}), away.should_hold({2, 3}), away.should_hold({1, 3})) == (True, True, False)
+    assert looks.look(ONE).should_hold({1, 3})
 
 
 def test_the_active_controller_waits_while_those_before_it_may_not_go() -> None:
-    assert Looks(replace(ONE, may_stop=False), replace(THREE, is_active=True)).round.holds({3})
+    assert Looks(replace(ONE, may_stop=False), replace(THREE, is_active=True)).round.should_hold({3})

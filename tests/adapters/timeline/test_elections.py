@@ -61,11 +61,11 @@ def elections(cluster: ScriptedCluster) -> list[str]:
 
 
 def unclean(view: ProblemsView) -> list[Problem]:
-    return [problem for problem in view.wrong if problem.kind is Kind.UNCLEAN_ELECTION]
+    return [problem for problem in view.counted_problems if problem.kind is Kind.UNCLEAN_ELECTION]
 
 
 def problems(cluster: ScriptedCluster, watch: ProblemWatch | None = None) -> ProblemsView:
-    return (watch or ProblemWatch()).look(cluster.reducer.snapshot, now=cluster.now)
+    return (watch or ProblemWatch()).check(cluster.reducer.snapshot, now=cluster.now)
 
 
 def elect_uncleanly(cluster: ScriptedCluster, before: int, after: int, epoch: int) -> None:
@@ -147,13 +147,13 @@ def test_the_problem_outlasts_recovery_until_it_is_dismissed_and_returns_with_th
     watch.unclean.keep_s = inf
     elect_uncleanly(cluster, 2, 3, 6)
     cluster.wait(30 * 86_400)
-    (problem,) = unclean(dismissed.of(problems(cluster, watch), "id"))
+    (problem,) = unclean(dismissed.apply_to(problems(cluster, watch), "id"))
     assert what(problem) == "unclean election on a"
     assert effect_words(problem.effect) == "possible data loss in 1 partition"
-    dismissed.turn(problem, cluster.now)
-    assert not unclean(dismissed.of(problems(cluster, watch), "id"))
+    dismissed.toggle(problem, cluster.now)
+    assert not unclean(dismissed.apply_to(problems(cluster, watch), "id"))
     elect_uncleanly(cluster, 3, 1, 8)
-    assert unclean(dismissed.of(problems(cluster, watch), "id"))
+    assert unclean(dismissed.apply_to(problems(cluster, watch), "id"))
 
 
 def test_the_alert_fires_at_once_and_resolves_by_itself() -> None:
@@ -162,7 +162,7 @@ def test_the_alert_fires_at_once_and_resolves_by_itself() -> None:
     def news_after(seconds: float) -> list[tuple[str, bool]]:
         cluster.wait(seconds)
         picture = ClusterPicture(cluster.reducer.snapshot, problems=problems(cluster, watch))
-        alerts = book.take(sightings(picture, lambda _: {}), lambda *_: True, cluster.now)
+        alerts = book.update(sightings(picture, lambda _: {}), lambda *_: True, cluster.now)
         return [(alert.key, alert.ends_at is None) for alert in alerts]
 
     for before, after, epoch in ((2, 3, 6), (3, 1, 8)):
@@ -197,10 +197,10 @@ def test_many_topics_share_one_problem_without_the_ignored_ones() -> None:
 
 def test_a_replay_can_start_before_or_after_the_election() -> None:
     def resume(cluster: ScriptedCluster) -> None:
-        memory, blobs = cluster.reducer.memory(), list[bytes]()
+        memory, blobs = cluster.reducer.checkpoint(), list[bytes]()
         events = [read_event(write_event(event, blobs), blobs) for event in memory.events]
         stored = from_plain(to_plain(replace(memory, events=())), Memory)
-        cluster.reducer = Reducer.recalling(replace(stored, events=tuple(filter(None, events))))
+        cluster.reducer = Reducer.from_checkpoint(replace(stored, events=tuple(filter(None, events))))
 
     cluster = led_by_2()
     change(cluster, -1, (), 5)

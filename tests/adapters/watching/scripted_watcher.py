@@ -83,7 +83,7 @@ class ScriptedWatcher(Watcher):
     def __exit__(self, *_: object) -> None:
         os.close(self.lock)
 
-    def beat(self, now: float) -> None:
+    def tick(self, now: float) -> None:
         """Ignore the real clock: only `show` advances the watcher."""
 
     def show(self, shown: ClusterSnapshot | ClusterPicture, seconds: int) -> list[Alert]:
@@ -91,10 +91,10 @@ class ScriptedWatcher(Watcher):
         if isinstance(shown, ClusterSnapshot):
             judge = ProblemWatch()
             judge.limits = self.script.limits
-            shown = ClusterPicture(shown, problems=judge.look(shown, now=self.now))
+            shown = ClusterPicture(shown, problems=judge.check(shown, now=self.now))
         self.script.picture, before = shown, len(self.news)
         for _ in range(0, seconds, 10):
-            super().beat(self.now)
+            super().tick(self.now)
             self.now += 10
         return self.news[before:]
 

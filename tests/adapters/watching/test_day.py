@@ -13,9 +13,9 @@ from ktui.adapters.watching.memory import Memory
 
 
 def test_stretches_touch_while_somebody_watches_and_leave_a_gap_where_nobody_did() -> None:
-    day = Day().continued(0, State.WELL).continued(30, State.WELL)
-    day = day.continued(40, State.RED, "no-controller", "no active controller")
-    day = day.continued(1_000, State.RED, "no-controller")
+    day = Day().with_observation(0, State.WELL).with_observation(30, State.WELL)
+    day = day.with_observation(40, State.RED, "no-controller", "no active controller")
+    day = day.with_observation(1_000, State.RED, "no-controller")
     assert day.stretches == (
         Stretch(0, 40, State.WELL),
         Stretch(40, 40, State.RED, "no-controller", "no active controller"),
@@ -26,15 +26,18 @@ def test_stretches_touch_while_somebody_watches_and_leave_a_gap_where_nobody_did
 
 
 def test_what_ended_a_day_ago_is_forgotten_and_what_lasts_keeps_its_beginning() -> None:
-    day = Day().continued(0, State.BLIND)
+    day = Day().with_observation(0, State.BLIND)
     for now in range(60, 2 * int(DAY_S), 60):
-        day = day.continued(now, State.WELL)
+        day = day.with_observation(now, State.WELL)
     assert [(one.since, one.state) for one in day.stretches] == [(60, State.WELL)]
 
 
 @pytest.mark.parametrize("name", ["prod", "..", "a/b", "größe"])
 def test_it_is_read_as_it_was_written_in_a_folder_of_its_own(name: str, tmp_path: Path) -> None:
-    memory, day = Memory(name, tmp_path), Day().continued(5, State.AMBER, "broker-missing:3", "broker 3")
+    memory, day = (
+        Memory(name, tmp_path),
+        Day().with_observation(5, State.AMBER, "broker-missing:3", "broker 3"),
+    )
     os.close(memory.claim())
     assert memory.write(FILE, day.document())
     assert read_day(name, tmp_path) == day
@@ -67,9 +70,9 @@ def test_what_cannot_be_written_is_said_until_it_can(tmp_path: Path) -> None:
 
 
 def test_a_time_that_is_partly_known_is_kept_unless_it_is_shorter_than_a_gap() -> None:
-    day = Day().continued(0, State.WELL).continued(30, State.PARTLY_KNOWN)
-    assert day.continued(40, State.WELL).stretches == (Stretch(0, 40, State.WELL),)
-    day = day.continued(100, State.PARTLY_KNOWN).continued(130, State.WELL)
+    day = Day().with_observation(0, State.WELL).with_observation(30, State.PARTLY_KNOWN)
+    assert day.with_observation(40, State.WELL).stretches == (Stretch(0, 40, State.WELL),)
+    day = day.with_observation(100, State.PARTLY_KNOWN).with_observation(130, State.WELL)
     assert [(one.since, one.state) for one in day.stretches] == [
         (0, State.WELL), (30, State.PARTLY_KNOWN), (130, State.WELL),
     ]  # fmt: skip

@@ -44,33 +44,33 @@ def memory(tmp_path: Path) -> Memory:
 def test_three_tries_in_all_however_many_processes_make_them(memory: Memory) -> None:
     waits = []
     for now in (0, 100, 1_000):
-        RefusedLogin(memory).refused(WRONG, "no", 30, now)
-        refusals = RefusedLogin(memory).of(WRONG)
+        RefusedLogin(memory).record_failure(WRONG, "no", 30, now)
+        refusals = RefusedLogin(memory).failures_for(WRONG)
         waits.append(refusals and refusals.wait_s(now))
     assert waits == [30, 600, inf]
-    assert RefusedLogin(memory).of(Secret("alice other")) is None
+    assert RefusedLogin(memory).failures_for(Secret("alice other")) is None
     assert "s3cret" not in (memory.folder / "login.json").read_text()
-    RefusedLogin(memory).accepted()
-    assert RefusedLogin(memory).of(WRONG) is None
+    RefusedLogin(memory).record_success()
+    assert RefusedLogin(memory).failures_for(WRONG) is None
 
 
 def test_a_try_counts_although_the_watcher_is_killed_before_the_answer(memory: Memory) -> None:
-    RefusedLogin(memory).refused(WRONG, "no", 30, 0)
+    RefusedLogin(memory).record_failure(WRONG, "no", 30, 0)
     for is_answered in (False, True):
         login = RefusedLogin(memory)
-        login.tries_again(WRONG, 100)
+        login.record_attempt(WRONG, 100)
         if is_answered:
-            login.refused(WRONG, "no", 30, 100)
-        refusals = RefusedLogin(memory).of(WRONG)
+            login.record_failure(WRONG, "no", 30, 100)
+        refusals = RefusedLogin(memory).failures_for(WRONG)
         assert (refusals.count, refusals.wait_s(100)) == ((3, inf) if is_answered else (2, 600))
 
 
 def test_a_try_that_reaches_no_broker_does_not_count(memory: Memory) -> None:
     login = RefusedLogin(memory)
-    login.refused(WRONG, "no", 30, 0)
-    login.tries_again(WRONG, 100)
-    login.reached_nobody()
-    refusals = RefusedLogin(memory).of(WRONG)
+    login.record_failure(WRONG, "no", 30, 0)
+    login.record_attempt(WRONG, 100)
+    login.undo_attempt()
+    refusals = RefusedLogin(memory).failures_for(WRONG)
     assert (refusals.count, refusals.wait_s(100)) == (1, 0)
 
 
@@ -91,9 +91,9 @@ def test_a_worker_is_not_sent_the_refused_login_again(
             monkeypatch.setattr(login_turns, "_gates", {})
             kept = WorkerLogin(memory, address, address.login, 0.0)
             with pytest.raises(urllib.error.HTTPError, match="401") as raised:
-                WebServer(address, PROCESS_PATIENCE_S, None, None).ask("/", b"{}")
+                WebServer(address, PROCESS_PATIENCE_S, None, None).request("/", b"{}")
             raised.value.close()
-            kept.follow(0.0)
+            kept.sync(0.0)
         assert worker.posted == []
 
 
@@ -127,15 +127,15 @@ async def test_a_watcher_that_is_started_again_waits_on_and_says_that_it_is_blin
         target = ConnectionConfig(tuple(node.address for node in cluster.nodes), command_config=str(file))
         for start in range(4):
             async with watching(target, told) as watcher:
-                await until(lambda: watcher.sight.is_waiting and watcher.sight.shut_out)
+                await until(lambda: watcher.sight.is_waiting and watcher.sight.access_error)
                 for seconds in (0, 10):
-                    watcher.beat(time.time() + 20 * start + seconds)
+                    watcher.tick(time.time() + 20 * start + seconds)
         assert len(cluster.refused) == 1
         assert [(alert.key, alert.severity) for alert in told] == [("watcher-blind", "red")]
         assert "ktui will retry authentication later" in told[0].annotations["description"]
         assert [one.state for one in read_day("prod").stretches] == [State.BLIND]
         async with watching(target, told) as watcher:
-            watcher.sight.wish()
+            watcher.sight.retry_now()
             await until(lambda: len(cluster.refused) == 2 and watcher.sight.is_waiting)
             await asyncio.to_thread(file.write_text, PLAIN.replace("s3cret", "another"))
             await until(lambda: len(cluster.refused) == 3)

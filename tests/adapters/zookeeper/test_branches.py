@@ -163,7 +163,7 @@ async def test_brokers_are_told_before_the_leaders_that_moved(settled: Watched) 
     ],
 )
 def test_names_of_resources(path: str, resource: tuple[str, str]) -> None:
-    (event,) = ConfigBranch().take(path, ZNode(b'{"config":{"k":"v"}}', 0, 1, 1))
+    (event,) = ConfigBranch().update(path, ZNode(b'{"config":{"k":"v"}}', 0, 1, 1))
     assert isinstance(event, ConfigsChanged)
     assert (event.resource_type, event.resource_name) == resource
 
@@ -173,20 +173,20 @@ def test_names_of_resources(path: str, resource: tuple[str, str]) -> None:
 )
 def test_paths_that_are_no_settings(path: str) -> None:
     assert not ConfigBranch().covers(path)
-    assert ConfigBranch().take(path, ZNode(b"{}")) == []
+    assert ConfigBranch().update(path, ZNode(b"{}")) == []
 
 
 def test_settings_of_a_deleted_topic_go_without_a_word() -> None:
     branch = ConfigBranch()
-    branch.take("/config/topics/a", ZNode(b'{"config":{"k":"v"}}', 0, 1, 1))
-    assert branch.take("/config/topics/a", ZNode(b"", error=NO_NODE)) == []
-    assert list(branch.held()) == []
+    branch.update("/config/topics/a", ZNode(b'{"config":{"k":"v"}}', 0, 1, 1))
+    assert branch.update("/config/topics/a", ZNode(b"", error=NO_NODE)) == []
+    assert list(branch.known_paths()) == []
 
 
 @pytest.mark.parametrize("data", [b"", b"[]", b'{"acls":{}}', b'{"acls":[1]}'])
 def test_unreadable_rules_leave_those_that_were_held(data: bytes) -> None:
     branch, path = AclBranch(), "/kafka-acl/Topic/a"
-    branch.take(path, ZNode(b'{"acls":[{"principal":"User:a"}]}', 0, 1, 1))
+    branch.update(path, ZNode(b'{"acls":[{"principal":"User:a"}]}', 0, 1, 1))
     with pytest.raises(UnreadableNode):
-        branch.take(path, ZNode(data, 1, 1, 2))
-    assert branch.take(path, ZNode(b'{"acls":[{"principal":"User:a"}]}', 2, 1, 3)) == []
+        branch.update(path, ZNode(data, 1, 1, 2))
+    assert branch.update(path, ZNode(b'{"acls":[{"principal":"User:a"}]}', 2, 1, 3)) == []

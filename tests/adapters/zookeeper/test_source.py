@@ -333,7 +333,7 @@ async def test_topics_on_screen_are_read_in_the_pauses_of_a_long_round(
         tree.topic(f"t{number:02}", [(1,)] * 600)
     tree.delay_s = 0.02
     watched = start()
-    watched.source.look_at(["t39"])
+    watched.source.set_visible_topics(["t39"])
     await watched.until(lambda: watched.is_complete)
     whole_round = watched.session.asked["many"]
     await watched.rounds(3)

@@ -26,7 +26,7 @@ async def test_everything_is_told_once_more_when_something_was_lost(tree: Tree) 
     try:
         await told_of_all()
         told.clear()
-        source.tell_all()
+        source.report_all()
         await told_of_all()
     finally:
         task.cancel()

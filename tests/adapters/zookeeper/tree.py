@@ -189,7 +189,7 @@ class FakeSession:
             return self._started_at
         return min(self._open.values(), default=None)
 
-    def under_way(self) -> ConnectFailed:
+    def timeout_error(self) -> ConnectFailed:
         return ConnectFailed(str(self._ensemble), ConnectStep.CONNECT, "no answer")
 
     async def get(self, path: str, *, watch: bool = False) -> ZNode | None:

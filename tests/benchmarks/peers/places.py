@@ -59,11 +59,11 @@ class Place:
 
     def kill(self, broker: int) -> None:
         assert self.sandbox is not None
-        self.sandbox.fault(Fault.KILL, f"broker-{broker}")
+        self.sandbox.inject_fault(Fault.KILL, f"broker-{broker}")
 
     def revive(self, broker: int) -> None:
         assert self.sandbox is not None
-        self.sandbox.fault(Fault.RESTART, f"broker-{broker}")
+        self.sandbox.inject_fault(Fault.RESTART, f"broker-{broker}")
 
 
 LOG_FROM: Final = 1_000_000

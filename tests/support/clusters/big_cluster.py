@@ -140,11 +140,11 @@ class BigCluster:
 
     @property
     def _controller(self) -> Node:
-        return self._state.of_role(Role.CONTROLLER)[0]
+        return self._state.nodes_with_role(Role.CONTROLLER)[0]
 
     @property
     def _broker(self) -> Node:
-        return self._state.of_role(Role.BROKER)[0]
+        return self._state.nodes_with_role(Role.BROKER)[0]
 
     def _create_topics(self) -> None:
         connection = ControllerSocket(self._controller.port, timeout_s=START_TIMEOUT_S)

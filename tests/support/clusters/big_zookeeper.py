@@ -119,7 +119,7 @@ class BigZooKeeper:
 
     @property
     def _node(self) -> Node:
-        return self._state.of_role(Role.ZOOKEEPER)[0]
+        return self._state.nodes_with_role(Role.ZOOKEEPER)[0]
 
     def _up(self) -> None:
         runtime = Runtime(find_java(), Mode.ZOOKEEPER, class_path(RELEASES[Mode.ZOOKEEPER], lambda _: None))

@@ -54,7 +54,7 @@ class FaultyCluster:
     def picture(self) -> ClusterPicture:
         """What the screen would get."""
         reducer, now = self.scripted.reducer, self.scripted.now
-        rates = self.rates.view(now, now, own=None, active_period_s=1.0)
+        rates = self.rates.snapshot(now, now, own=None, active_period_s=1.0)
         return prepared(ClusterPicture(reducer.snapshot, rates, timeline=reducer.timeline.view))
 
     def fault(self, number: int) -> None:
@@ -79,7 +79,7 @@ class FaultyCluster:
         self.scripted.now += 1
         self.scripted.tell(self.scripted.topics(*states, is_complete=True))
         for each in self.scripted.reducer.snapshot.topics:
-            self._tracks[each.name].follow(each)
+            self._tracks[each.name].update_metadata(each)
 
     def _fail(self, broker: int, reason: str | None) -> None:
         self.scripted.tell(SourceState(self.scripted.stamp(), "log dirs", f"broker {broker}", reason))
@@ -101,9 +101,9 @@ class FaultyCluster:
             now = self.scripted.now
             for track in self._tracks.values():
                 indexes = range(PARTITIONS)
-                track.take(indexes, [int(now) * (index + 1) for index in indexes], now - 0.1)
+                track.record_offsets(indexes, [int(now) * (index + 1) for index in indexes], now - 0.1)
             tick = Tick(now, now, began, TICK_S, lambda _: 0.0, dict.fromkeys(BROKERS, True))
-            for _ in self.rates.finish(tick, self._tracks):
+            for _ in self.rates.record_tick(tick, self._tracks):
                 pass
 
 

@@ -14,21 +14,21 @@ TOPICS, ORDERS, BROKER = (
 
 def test_the_way_back() -> None:
     stack = PageStack(TOPICS)
-    assert not stack.has_way_back
+    assert not stack.can_go_back
     assert stack.back() == TOPICS
     stack.go(ORDERS)
     stack.go(ORDERS)
     stack.go(BROKER)
     assert stack.back() == ORDERS
     assert stack.back() == TOPICS
-    assert not stack.has_way_back
+    assert not stack.can_go_back
 
 
 def test_a_screen_by_its_number_begins_anew() -> None:
     stack = PageStack(TOPICS)
     stack.go(ORDERS)
     stack.start(Place(ScreenName.PROBLEMS))
-    assert not stack.has_way_back
+    assert not stack.can_go_back
 
 
 def test_a_place_that_is_no_more() -> None:
@@ -42,8 +42,8 @@ def test_a_place_that_is_no_more() -> None:
 
 
 def test_the_first_place() -> None:
-    assert ConsoleSettings("x").first_place == Place(ScreenName.OVERVIEW)
-    assert ConsoleSettings("x", first_screen="problems").first_place == Place(ScreenName.PROBLEMS)
-    assert ConsoleSettings("x", first_topic="orders").first_place == ORDERS
+    assert ConsoleSettings("x").initial_location == Place(ScreenName.OVERVIEW)
+    assert ConsoleSettings("x", first_screen="problems").initial_location == Place(ScreenName.PROBLEMS)
+    assert ConsoleSettings("x", first_topic="orders").initial_location == ORDERS
     with pytest.raises(ValueError, match="nonsense"):
-        _ = ConsoleSettings("x", first_screen="nonsense").first_place
+        _ = ConsoleSettings("x", first_screen="nonsense").initial_location

@@ -56,4 +56,4 @@ def test_a_change_without_a_plan_is_found_only_by_its_own_name() -> None:
 
 def test_commands_of_one_screen_say_which_screen() -> None:
     assert [each.name for each in COMMANDS if each.is_local and each.where is None] == ["unmark"]
-    assert not any(SCREENS[each.where.screen].argument.is_asked_for for each in COMMANDS if each.where)
+    assert not any(SCREENS[each.where.screen].argument.is_required for each in COMMANDS if each.where)

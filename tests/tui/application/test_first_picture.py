@@ -31,7 +31,7 @@ def take(
 ) -> None:
     around = Surroundings("local", age=age_line(0.0, 1.0))
     FirstPicture(around, size, has_topics=has_topics, has_colours=has_colours).take(
-        ClusterPicture(snapshot, problems=ProblemWatch().look(snapshot, now=NOW))
+        ClusterPicture(snapshot, problems=ProblemWatch().check(snapshot, now=NOW))
     )
 
 

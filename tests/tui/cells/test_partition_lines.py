@@ -11,5 +11,5 @@ from tests.tui.builders import partition, topic
 def test_what_was_not_looked_for_is_not_counted(is_cut: bool, words: str) -> None:
     lost = topic("a", [partition(index, [2], [2], leader=-1) for index in range(20)])
     found = [(lost, index) for index in range(20)]
-    lines = partition_lines(found, BrokerStates.of((), is_loaded=True), 120, 5, is_cut=is_cut)
+    lines = partition_lines(found, BrokerStates.from_brokers((), is_loaded=True), 120, 5, is_cut=is_cut)
     assert "".join(run.text for run in lines[-1]).strip() == words

@@ -119,7 +119,7 @@ async def test_the_doctor_reaches_every_broker_at_the_one_address(how: int | Non
             *(f"broker {broker}" for broker in BROKERS),
         ]
         assert {each.address for each in found if isinstance(each, Reached)} == {server.address}
-    assert all(finding.is_well for finding in found)
+    assert all(finding.is_ok for finding in found)
 
 
 async def test_what_is_not_refused_is_shown_beside_what_is() -> None:
@@ -132,8 +132,8 @@ async def test_what_is_not_refused_is_shown_beside_what_is() -> None:
 async def test_disks_that_refuse_after_the_topics_were_told_count_as_well(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    ask, counted = LogDirsPoller.ask, asyncio.Event()
-    look = HiddenTopics.look
+    ask, counted = LogDirsPoller.poll, asyncio.Event()
+    look = HiddenTopics.check
 
     async def look_first(self, *told):
         await look(self, *told)
@@ -143,8 +143,8 @@ async def test_disks_that_refuse_after_the_topics_were_told_count_as_well(
         await counted.wait()
         await ask(self)
 
-    monkeypatch.setattr(HiddenTopics, "look", look_first)
-    monkeypatch.setattr(LogDirsPoller, "ask", ask_later)
+    monkeypatch.setattr(HiddenTopics, "check", look_first)
+    monkeypatch.setattr(LogDirsPoller, "poll", ask_later)
     with refusing(CLUSTER_AUTHORIZATION_FAILED, [ApiKey.DESCRIBE_LOG_DIRS]) as server:
         snapshot = await picture(server)
     assert {fault.what for fault in snapshot.faults} == {"log dirs", "hidden topics"}

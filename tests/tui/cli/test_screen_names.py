@@ -5,7 +5,9 @@ from __future__ import annotations
 from ktui.tui.actions.screens import SCREENS as CATALOGUE
 from ktui.tui.cli.screens import RECORDED, SCREENS
 
-TOP_LEVEL = [screen for screen in CATALOGUE if screen.help and (screen.is_whole or screen.key.isdigit())]
+TOP_LEVEL = [
+    screen for screen in CATALOGUE if screen.help and (screen.takes_no_subject or screen.key.isdigit())
+]
 
 
 def test_the_console_accepts_every_top_level_screen() -> None:

@@ -47,20 +47,20 @@ def starting(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Starti
 
     yield start
     for others in made:
-        others.running(Feed(ConnectionConfig(parse_addresses(closed_port(), "brokers")))).stop(1.0)
+        others.stoppable_for(Feed(ConnectionConfig(parse_addresses(closed_port(), "brokers")))).stop(1.0)
 
 
 @pytest.mark.parametrize("words", [("--allow-writes",), ("--via", "socks5://127.0.0.1:1")])
 def test_an_option_for_one_cluster_begins_with_the_choice_by_name(
     starting: Starting, words: tuple[str, ...]
 ) -> None:
-    assert starting(*words)[0].first() is BY_NAME
+    assert starting(*words)[0].choose_first() is BY_NAME
 
 
 def test_the_way_back_keeps_the_options_of_that_console(starting: Starting) -> None:
     others, given = starting("-p", "prod", "--allow-writes", keys=(KeepCluster(),))
     target = target_of(given)
-    assert others.after(Feed(target), "") is target
+    assert others.choose_next(Feed(target), "") is target
 
 
 def test_the_way_back_takes_what_was_edited_meanwhile(
@@ -71,5 +71,5 @@ def test_the_way_back_takes_what_was_edited_meanwhile(
 
     monkeypatch.setattr("ktui.tui.profiles.editing.edit_profile", edit)
     others, given = starting("-p", "prod", "--allow-writes", keys=(EditProfile("prod"), KeepCluster()))
-    target = others.after(Feed(target_of(given)), "")
+    target = others.choose_next(Feed(target_of(given)), "")
     assert (target.name, target.is_read_only, target.allows_writes) == ("prod", True, False)

@@ -51,7 +51,7 @@ def knowing(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Knowing
         (tmp_path / "config.toml").write_text("".join(profiles))
         config = read_config(tmp_path / "config.toml")
         made[:] = made or [KnownClusters(config, is_read_only=is_read_only)]
-        made[0].follow(config)
+        made[0].apply_config(config)
         return made[0]
 
     yield know
@@ -60,8 +60,8 @@ def knowing(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Knowing
 
 
 def becomes(known: KnownClusters, name: str, fact: Callable[[Glance], bool]) -> Glance:
-    wait_until(lambda: fact(known.by_name[name].glance(time.time())), PATIENCE_S, f"{name} is as expected")
-    return known.by_name[name].glance(time.time())
+    wait_until(lambda: fact(known.by_name[name].summary(time.time())), PATIENCE_S, f"{name} is as expected")
+    return known.by_name[name].summary(time.time())
 
 
 def feed_of(known: KnownClusters, name: str) -> Feed:
@@ -92,9 +92,9 @@ def test_a_cluster_is_told_while_others_hang_are_dead_or_wait_for_a_secret(
         assert (
             "nowhere" in becomes(known, "broken", lambda glance: glance.health is Health.BAD_PROFILE).reason
         )
-        assert known.by_name["waits"].glance(time.time()).health is Health.CONNECTING
+        assert known.by_name["waits"].summary(time.time()).health is Health.CONNECTING
         (tmp_path / "never").write_text("")
-        assert (known.left_out, untouched.connected_at) == (["out"], [])
+        assert (known.hidden_profiles, untouched.connected_at) == (["out"], [])
 
 
 def test_what_was_known_stays_when_it_goes_away_and_is_not_told_as_the_present(knowing: Knowing) -> None:
@@ -104,7 +104,7 @@ def test_what_was_known_stays_when_it_goes_away_and_is_not_told_as_the_present(k
         for connection in server._stranger._held:
             with suppress(OSError):
                 connection.shutdown(socket.SHUT_RDWR)
-    known.by_name["a"].ask_again(with_login=False)
+    known.by_name["a"].refresh(with_login=False)
     gone = becomes(
         known, "a", lambda glance: len(glance.day.stretches) > 1 and glance.health is Health.SILENT
     )
@@ -115,8 +115,8 @@ def test_a_console_takes_the_feed_over_and_what_it_unlocked_is_locked_again(know
     with Foreign() as server:
         known = knowing(profile("prod", server.address, 'environment = "production"'))
         feed = feed_of(known, "prod")
-        assert known.feed_of(feed.cluster.target) is feed
-        assert known.feed_of(replace(feed.cluster.target, allows_writes=True)) is None
+        assert known.find_feed(feed.cluster.target) is feed
+        assert known.find_feed(replace(feed.cluster.target, allows_writes=True)) is None
         cluster = known.lend(feed, "")
         feed.lock.unlock(600)
         cluster.take_back()
@@ -129,7 +129,7 @@ def test_an_option_for_one_cluster_ends_when_another_is_opened(knowing: Knowing)
         known = knowing(*profiles)
         typed = Feed(replace(profile_target(known.config.profile("prod")), allows_writes=True))
         known.lend(typed, "", has_options=True).take_back()
-        assert known.by_name["prod"].glance(time.time()).guard == "changes UNLOCKED"
+        assert known.by_name["prod"].summary(time.time()).guard == "changes UNLOCKED"
         assert not feed_of(known, "b").cluster.target.allows_writes
         known.lend(feed_of(known, "b"), "").take_back()
         assert feed_of(knowing(*profiles), "prod").lock.is_locked
@@ -170,7 +170,7 @@ def test_the_memory_of_a_watcher_is_read(knowing: Knowing) -> None:
     known = knowing(profile("a", closed_port(), TYPED_PASSWORD))
     memory = Memory("a")
     os.close(memory.claim())
-    told = day.Day().continued(time.time(), day.State.RED, "broker-missing:1", "broker 1 is missing")
+    told = day.Day().with_observation(time.time(), day.State.RED, "broker-missing:1", "broker 1 is missing")
     memory.write(day.FILE, told.document())
     assert becomes(known, "a", lambda glance: glance.health is Health.RED).watcher == told
 
@@ -195,9 +195,9 @@ async def test_a_login_that_was_never_accepted_is_tried_again_only_on_request(
                 lambda one: one.trouble == "authentication failed" and cluster.feed is None,
             )
             assert (glance.health, len(brokers.refused)) == (Health.SILENT, tries)
-            cluster.ask_again(with_login=False)
+            cluster.refresh(with_login=False)
             assert cluster.feed is None
-            cluster.ask_again(with_login=tries == 1)
+            cluster.refresh(with_login=tries == 1)
 
 
 def test_asking_one_again_leaves_the_refused_connect_login_of_another_held_back(knowing: Knowing) -> None:
@@ -206,9 +206,9 @@ def test_asking_one_again_leaves_the_refused_connect_login_of_another_held_back(
     )
     own, other = (turns_at(known.config.profile(name).connect[0]).tries for name in "ab")
     for tries in (own, other):
-        tries.recall(3, float("inf"))
+        tries.restore(3, float("inf"))
     becomes(known, "a", lambda glance: bool(glance.day.stretches))
-    known.by_name["a"].ask_again(with_login=True)
+    known.by_name["a"].refresh(with_login=True)
     wait_until(lambda: own.wait_s == 0, PATIENCE_S, "its own login may be tried")
     assert other.wait_s == float("inf")
 

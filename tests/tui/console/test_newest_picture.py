@@ -42,13 +42,13 @@ def test_nobody_is_woken_for_a_picture_that_is_only_later(wakes_always: bool) ->
 
 def test_a_slow_screen_is_told_less_often() -> None:
     gap = PictureGap()
-    gap.judge(0.01)
+    gap.record_lag(0.01)
     assert gap.seconds == 0
     seen = []
     for _ in range(6):
-        gap.judge(0.5)
+        gap.record_lag(0.5)
         seen.append(gap.seconds)
     assert seen == [LEAST_GAP_S, 0.25, 0.5, 1.0, MOST_GAP_S, MOST_GAP_S]
     for _ in range(5):
-        gap.judge(0.0)
+        gap.record_lag(0.0)
     assert gap.seconds == 0

@@ -22,35 +22,35 @@ BOTH = ProblemsView((LATE, GONE, FOLLOWS))
 
 
 def wrong(put_off: PutOff, view: ProblemsView) -> list[str]:
-    return [problem.key for problem in put_off.of(view, "one").wrong]
+    return [problem.key for problem in put_off.apply_to(view, "one").counted_problems]
 
 
 def test_it_stays_in_the_list_and_counts_no_more_nor_does_what_it_explains(tmp_path: Path) -> None:
     put_off = PutOff(tmp_path / "ktui" / "not-now.json")
-    assert put_off.of(BOTH, "one") is BOTH
-    put_off.turn(GONE, 100.0)
-    seen = put_off.of(BOTH, "one")
-    assert [problem.key for problem in seen.wrong] == ["group-behind:billing"]
+    assert put_off.apply_to(BOTH, "one") is BOTH
+    put_off.toggle(GONE, 100.0)
+    seen = put_off.apply_to(BOTH, "one")
+    assert [problem.key for problem in seen.counted_problems] == ["group-behind:billing"]
     assert len(seen.problems) == 3
     assert seen.of(Kind.BROKER_MISSING, Kind.TASK_FAILED) == []
-    assert put_off.of(BOTH, "one") is seen
-    put_off.turn(seen.by_key[GONE.key], 101.0)
+    assert put_off.apply_to(BOTH, "one") is seen
+    put_off.toggle(seen.by_key[GONE.key], 101.0)
     assert len(wrong(put_off, BOTH)) == 2
 
 
 def test_the_next_console_knows_it_for_this_cluster_only(tmp_path: Path) -> None:
     path = tmp_path / "not-now.json"
     first = PutOff(path)
-    first.of(BOTH, "one")
-    first.turn(LATE, 100.0)
+    first.apply_to(BOTH, "one")
+    first.toggle(LATE, 100.0)
     assert wrong(PutOff(path), BOTH) == ["broker-missing:3"]
-    assert len(PutOff(path).of(BOTH, "two").wrong) == 2
+    assert len(PutOff(path).apply_to(BOTH, "two").counted_problems) == 2
 
 
 def test_what_gets_worse_or_comes_back_is_wrong_again(tmp_path: Path) -> None:
     put_off = PutOff(tmp_path / "not-now.json")
-    put_off.of(BOTH, "one")
-    put_off.turn(GONE, 100.0)
+    put_off.apply_to(BOTH, "one")
+    put_off.toggle(GONE, 100.0)
     assert wrong(put_off, ProblemsView((replace(GONE, severity=Severity.RED),))) == [GONE.key]
     assert wrong(put_off, ProblemsView((replace(GONE, since=130.0),))) == [GONE.key]
     assert wrong(put_off, ProblemsView((GONE,))) == []
@@ -59,11 +59,11 @@ def test_what_gets_worse_or_comes_back_is_wrong_again(tmp_path: Path) -> None:
 def test_what_heals_is_forgotten_but_not_what_cannot_be_seen(tmp_path: Path) -> None:
     path = tmp_path / "not-now.json"
     put_off = PutOff(path)
-    put_off.of(BOTH, "one")
-    put_off.turn(LATE, 100.0)
-    put_off.of(ProblemsView(not_known=("groups",)), "one")
+    put_off.apply_to(BOTH, "one")
+    put_off.toggle(LATE, 100.0)
+    put_off.apply_to(ProblemsView(not_known=("groups",)), "one")
     assert wrong(put_off, ProblemsView((LATE,))) == []
-    put_off.of(ProblemsView(), "one")
+    put_off.apply_to(ProblemsView(), "one")
     assert wrong(put_off, ProblemsView((replace(LATE, is_at_least=True),))) == [LATE.key]
     assert json.loads(path.read_text()) == {}
 
@@ -80,8 +80,8 @@ def test_what_was_put_off_once_does_not_hide_the_next_incident(tmp_path: Path) -
     """The next console cannot tell since when the broker is missing."""
     path, red = tmp_path / "not-now.json", replace(GONE, severity=Severity.RED)
     first = PutOff(path)
-    first.of(ProblemsView((red,)), "one")
-    first.turn(red, 100.0)
+    first.apply_to(ProblemsView((red,)), "one")
+    first.toggle(red, 100.0)
 
     def first_seen(problem: Problem, at: float) -> list[str]:
         return wrong(PutOff(path), ProblemsView((replace(problem, since=at, is_at_least=True),)))
@@ -96,17 +96,17 @@ def test_a_visitor_of_the_page_puts_nothing_off_for_others(
 ) -> None:
     monkeypatch.setenv("TEXTUAL_DRIVER", driver)
     state = ConsoleState(ScriptedFeed(Clocks(), None), ConsoleSettings(name="local"))
-    assert not state.problems.wrong
-    state.put_off(GONE)
+    assert not state.problems.counted_problems
+    state.snooze(GONE)
     assert default_path().exists() is (not driver)
 
 
 def test_what_is_put_off_for_a_time_counts_again_by_itself_also_in_the_next_console(tmp_path: Path) -> None:
     path, now = tmp_path / "not-now.json", 100.0
     put_off = PutOff(path, lambda: now)
-    put_off.of(BOTH, "one")
-    put_off.turn(LATE, now)
-    put_off.turn(put_off.of(BOTH, "one").by_key[LATE.key], now, 60.0)
+    put_off.apply_to(BOTH, "one")
+    put_off.toggle(LATE, now)
+    put_off.toggle(put_off.apply_to(BOTH, "one").by_key[LATE.key], now, 60.0)
     now = 159.0
     assert wrong(put_off, BOTH) == wrong(PutOff(path, lambda: now), BOTH) == [GONE.key]
     assert wrong(PutOff(path, lambda: 160.0), BOTH) == [LATE.key, GONE.key]
@@ -119,8 +119,8 @@ def test_two_consoles_on_one_cluster_keep_what_the_other_put_off(tmp_path: Path)
     path = tmp_path / "not-now.json"
     first, second = PutOff(path), PutOff(path)
     assert wrong(first, BOTH) == wrong(second, BOTH) == [LATE.key, GONE.key]
-    first.turn(LATE, 100.0)
-    second.turn(GONE, 101.0)
+    first.toggle(LATE, 100.0)
+    second.toggle(GONE, 101.0)
     assert wrong(PutOff(path), BOTH) == []
-    first.turn(first.of(BOTH, "one").by_key[LATE.key], 102.0)
+    first.toggle(first.apply_to(BOTH, "one").by_key[LATE.key], 102.0)
     assert wrong(PutOff(path), BOTH) == [LATE.key]

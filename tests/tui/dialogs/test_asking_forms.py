@@ -55,9 +55,9 @@ def test_the_shell_and_the_form_ask_for_the_same_moves() -> None:
         "topics": "orders; clicks",
         "throttle": "20M",
     }
-    change = MOVE.asked(values_typed(MOVE, typed, NOW))
-    assert change == MOVE.asked(values_given(MOVE, {**given, "throttle": "20M"}))
-    assert change.wanted.told(pytest.fail) == {("orders", 0): (1, 2), ("clicks", 3): (2, 3)}
+    change = MOVE.build_change(values_typed(MOVE, typed, NOW))
+    assert change == MOVE.build_change(values_given(MOVE, {**given, "throttle": "20M"}))
+    assert change.wanted.explicit_moves(pytest.fail) == {("orders", 0): (1, 2), ("clicks", 3): (2, 3)}
 
 
 @pytest.mark.parametrize(
@@ -65,14 +65,19 @@ def test_the_shell_and_the_form_ask_for_the_same_moves() -> None:
 )
 def test_more_settings_are_checked_while_they_are_typed(more: str, fault: str) -> None:
     form = EditConfigForm((ConfigOwner.topic("payments"),), {}, None)
-    assert fault in form.faults({"key": "retention.ms", "what": SEVERAL, "value": "5", "sets": more})["sets"]
+    assert (
+        fault
+        in form.validation_errors({"key": "retention.ms", "what": SEVERAL, "value": "5", "sets": more})[
+            "sets"
+        ]
+    )
 
 
 def test_a_reset_takes_no_value() -> None:
     form = EditConfigForm((ConfigOwner.topic("payments"),), {}, None)
-    assert "value" in form.faults({"key": "retention.ms", "what": RESET, "value": "5"})
-    assert form.faults({"key": "retention.ms", "what": RESET, "value": ""}) == {}
-    assert form.faults({"key": "retention.ms", "what": SET, "value": "5"}) == {}
+    assert "value" in form.validation_errors({"key": "retention.ms", "what": RESET, "value": "5"})
+    assert form.validation_errors({"key": "retention.ms", "what": RESET, "value": ""}) == {}
+    assert form.validation_errors({"key": "retention.ms", "what": SET, "value": "5"}) == {}
 
 
 async def test_the_beginning_of_a_setting_is_enough_where_the_names_came_too_late(

@@ -33,13 +33,13 @@ def typed(**texts: str) -> dict[str, str]:
 def test_what_is_typed_becomes_the_change() -> None:
     texts = {**typed(partitions="0, 3"), "until offset": "500"}
     assert form().faults(texts) == {}
-    change = RECORDS.asked({**HERE, **values_typed(RECORDS, texts, NOW)})
+    change = RECORDS.build_change({**HERE, **values_typed(RECORDS, texts, NOW)})
     assert change == DeleteRecords("orders", 500, partitions=(0, 3))
 
 
 def test_a_time_means_the_zone_that_is_shown() -> None:
     texts = {**typed(until="a time"), "until time": "2h"}
-    change = RECORDS.asked({**HERE, **values_typed(RECORDS, texts, NOW)})
+    change = RECORDS.build_change({**HERE, **values_typed(RECORDS, texts, NOW)})
     assert (change.time_ms, change.zone) == (NOW.ms() - 7_200_000, UTC)
 
 
@@ -70,14 +70,14 @@ def test_each_choice_has_a_line_that_is_named_after_it_and_the_offered_one_stand
 def test_a_rule_on_the_cluster_drops_no_name_that_was_typed() -> None:
     rules = BY_NAME["create-acls"]
     texts = {"who": "Allow", "who principal": "User:a", "operations": "Describe", "cluster": "yes"}
-    change = rules.asked(values_typed(rules, {**texts, "topic": "payments"}, NOW))
+    change = rules.build_change(values_typed(rules, {**texts, "topic": "payments"}, NOW))
     assert [entry.name for entry in change.entries] == ["payments", "kafka-cluster"]
 
 
 def test_the_acl_form_takes_one_principal_with_commas_and_several_hosts() -> None:
     acls = BY_NAME["create-acls"]
     texts = {"who": "Deny", "who principal": "User:CN=a, O=b", "operations": "Read", "topic": "payments"}
-    change = acls.asked(values_typed(acls, {**texts, "allow_host": "10.0.0.1, ::1"}, NOW))
+    change = acls.build_change(values_typed(acls, {**texts, "allow_host": "10.0.0.1, ::1"}, NOW))
     assert [(entry.principal, entry.host) for entry in change.entries] == [
         ("User:CN=a, O=b", "10.0.0.1"),
         ("User:CN=a, O=b", "::1"),
@@ -95,8 +95,8 @@ def test_signs_alone_do_not_mean_all() -> None:
 def test_the_shell_and_the_form_make_the_same_change() -> None:
     given = {"topic": "orders", "offset": "500", "time": None, "partitions": ("0", "3")}
     texts = {**typed(partitions="0;3"), "until offset": "500"}
-    by_form = RECORDS.asked({**HERE, **values_typed(RECORDS, texts, NOW)})
-    assert RECORDS.asked(values_given(RECORDS, given)) == by_form
+    by_form = RECORDS.build_change({**HERE, **values_typed(RECORDS, texts, NOW)})
+    assert RECORDS.build_change(values_given(RECORDS, given)) == by_form
 
 
 def test_one_way_is_needed_and_no_more() -> None:

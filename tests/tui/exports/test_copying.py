@@ -81,7 +81,7 @@ async def test_random_records_by_schema(stub: StubRegistry, count: int) -> None:
         await decoder.prepare(records)
         for one, payload in zip(records, payloads, strict=True):
             line = record_line(one, decoder)
-            copy = JsonLines(encoders=encoders).record(line.encode(), 1)
+            copy = JsonLines(encoders=encoders).parse_line(line.encode(), 1)
             assert copy is not None
             value, named = framed(made, payload, WRITTEN, in_headers=is_named)
             others = tuple(header for header in one.headers if header[0] != "__value_schema_id")
@@ -156,7 +156,7 @@ def test_random_records_as_they_are(count: int) -> None:
     for _ in range(count):
         parts = [chance.choice((None, b"", text(chance).encode(), chance.randbytes(9))) for _ in range(2)]
         one = record(key=parts[0], value=parts[1], headers=headers(chance))
-        copy = JsonLines().record(record_line(one, Decoder()).encode(), 1)
+        copy = JsonLines().parse_line(record_line(one, Decoder()).encode(), 1)
         assert copy is not None
         assert (copy.key, copy.value, copy.headers) == (one.key, one.value, one.headers)
 
@@ -176,7 +176,7 @@ async def copied(
     line = json.loads(record_line(one, decoder))
     edit(line)
     lines = JsonLines(encoders=newest_encoders(RegistryClient(stub.url, 5), "new", **given))
-    copy = lines.record(json.dumps(line).encode(), 2)
+    copy = lines.parse_line(json.dumps(line).encode(), 2)
     assert copy is not None
     assert copy.value is None or copy.value.startswith(b"\0\0\0\0\x09")
     return copy.value and copy.value[5:]
@@ -301,7 +301,7 @@ async def test_files_of_older_releases_name_no_types(stub: StubRegistry) -> None
     assert charge == b"\0\x08\x07"
     add(stub, "new", WRITTEN, avro([CHARGE, REFUND]))
     lines = JsonLines(encoders=newest_encoders(RegistryClient(stub.url, 5), "new", in_headers=False))
-    copy = lines.record(
+    copy = lines.parse_line(
         rb'{"value": "\u0000\u0000\u0000\u0000\t\u0002\u000e", "decoded": {"value": {"cents": 7}}}', 1
     )
     assert copy is not None
@@ -317,11 +317,11 @@ async def test_what_is_nested_deeply_ends_neither_reading_nor_writing(stub: Stub
         await copied(stub, by_json, by_json, deep.encode())
     lines = JsonLines(encoders=newest_encoders(RegistryClient(stub.url, 5), "new", in_headers=False))
     start = f'{{"value": {json.dumps(chr(0) * 4 + chr(7) + deep)}, "decoded": {{"value": '
-    copy = lines.record(f"{start}{deep}}}}}".encode(), 1)
+    copy = lines.parse_line(f"{start}{deep}}}}}".encode(), 1)
     assert copy is not None
     assert copy.value == b"\0\0\0\0\x09" + deep.encode()
     with pytest.raises(ConfigError, match="line 1: the value is nested too deeply"):
-        lines.record(f"{start}{deep.replace('1', '2')}}}}}".encode(), 1)
+        lines.parse_line(f"{start}{deep.replace('1', '2')}}}}}".encode(), 1)
 
 
 async def test_letters_beyond_ascii_are_escaped_where_they_are_decoded_too(stub: StubRegistry) -> None:
@@ -342,9 +342,9 @@ def test_masked_records_are_not_copied() -> None:
     with pytest.raises(
         ConfigError, match="line 1: the value was masked when it was read, so the hidden data would"
     ):
-        JsonLines().record(line.encode(), 1)
+        JsonLines().parse_line(line.encode(), 1)
     open_ = record(value=b'{"id": 1.10}')
-    copy = JsonLines().record(record_line(open_, decoder).encode(), 1)
+    copy = JsonLines().parse_line(record_line(open_, decoder).encode(), 1)
     assert copy is not None
     assert copy.value == open_.value
 
@@ -360,6 +360,8 @@ async def test_topics_whose_schemas_stand_in_files(tmp_path: Path, before: bytes
         path = b"\x02\x02" if message and before else b""
         one = record(value=before + path + payload)
         await decoder.prepare([one])
-        copy = JsonLines(encoders=file_encoders([file], "new")).record(record_line(one, decoder).encode(), 1)
+        copy = JsonLines(encoders=file_encoders([file], "new")).parse_line(
+            record_line(one, decoder).encode(), 1
+        )
         assert copy is not None
         assert copy.value == one.value

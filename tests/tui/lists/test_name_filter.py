@@ -77,9 +77,9 @@ def test_many_names_that_take_a_little_too_long_are_too_much(monkeypatch: pytest
 
 
 def test_where_nothing_matches_it_says_how_expressions_are_typed() -> None:
-    assert NameFilter("zzz").nothing_text == "No matches for /zzz. Press esc to clear the filter."
-    assert NameFilter("~^pay").nothing_text == "No matches for /~^pay. Press esc to clear the filter."
-    assert NameFilter("^pay").nothing_text.endswith(" For a regular expression, use /~^pay")
+    assert NameFilter("zzz").no_match_message == "No matches for /zzz. Press esc to clear the filter."
+    assert NameFilter("~^pay").no_match_message == "No matches for /~^pay. Press esc to clear the filter."
+    assert NameFilter("^pay").no_match_message.endswith(" For a regular expression, use /~^pay")
 
 
 def test_the_title_names_the_filter_or_says_what_is_wrong_with_it() -> None:

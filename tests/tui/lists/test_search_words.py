@@ -84,13 +84,13 @@ def test_a_long_search_is_announced_once(
 ) -> None:
     assert estimate(replace(LONG, progress=TailProgress(0, 5_000, 2.0, 1))) is None
     progress = Progress(is_wanted=True)
-    progress.tell(LONG)
-    progress.tell(LONG)
+    progress.update(LONG)
+    progress.update(LONG)
     assert capsys.readouterr().err == (
         "ktui: note: up to 5,000 records (about 3.0 GiB) to read in 2 of 12 partitions in 2 topics: about 54s left;"
         " press ctrl+c to stop\n"
     )
     monkeypatch.setattr("sys.stderr.isatty", lambda: True)
-    progress.tell(LONG)
-    with progress.out_of_the_way():
+    progress.update(LONG)
+    with progress.hidden():
         assert capsys.readouterr().err == f"\r10% read, 54s left, 0 found\r\r{' ' * 27}\r"

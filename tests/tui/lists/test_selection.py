@@ -116,7 +116,7 @@ def test_a_run_stops_when_its_time_is_over() -> None:
         return "done"
 
     run = SlicedRun(steps(), clock=lambda: float(next(ticks)))
-    assert not run.go_on(2.5)
+    assert not run.run_slice(2.5)
     assert len(done) == 3
-    assert run.go_on(100)
+    assert run.run_slice(100)
     assert run.result == "done"

@@ -18,7 +18,7 @@ from tests.tui.builders import NOW, broker, kraft, partition, topic
 
 
 def problems(snapshot: ClusterSnapshot) -> dict[str, Problem]:
-    return {problem.key: problem for problem in ProblemWatch().look(snapshot, now=NOW).problems}
+    return {problem.key: problem for problem in ProblemWatch().check(snapshot, now=NOW).problems}
 
 
 def two_brokers_down(isr: Sequence[int]) -> ClusterSnapshot:

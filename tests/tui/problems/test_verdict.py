@@ -23,7 +23,7 @@ GONE = (broker(1), broker(2, BrokerState.MISSING))
 
 
 def seen(snapshot: ClusterSnapshot, **fields: object) -> Verdict:
-    problems = ProblemWatch().look(snapshot, now=NOW)
+    problems = ProblemWatch().check(snapshot, now=NOW)
     return verdict(snapshot, problems, times=Times(is_utc=True), now=NOW, **fields)  # type: ignore[arg-type]
 
 
@@ -96,7 +96,7 @@ def test_what_is_explained_or_a_note_is_not_counted() -> None:
 
 
 def calm(snapshot: ClusterSnapshot) -> str:
-    return calm_sentence(snapshot, ProblemWatch().look(snapshot, now=NOW))
+    return calm_sentence(snapshot, ProblemWatch().check(snapshot, now=NOW))
 
 
 def test_calm_sentences() -> None:

@@ -51,17 +51,17 @@ async def test_a_file_is_read_again_by_itself_every_five_seconds(secret: Path, t
     now = [100.0]
     rereading = LoginRereading(lambda: now[0])
     before = security(tmp_path, '{ file = "secret" }')
-    assert await rereading.renewed(before) is None
+    assert await rereading.reload(before) is None
     change(secret)
-    assert await rereading.renewed(before) is None
+    assert await rereading.reload(before) is None
     now[0] += 5
-    assert password_of(await rereading.renewed(before)) == "new"
+    assert password_of(await rereading.reload(before)) == "new"
 
 
 async def test_so_is_the_configuration_that_holds_it_itself(tmp_path: Path) -> None:
     before = security(tmp_path, '"old"')
     security(tmp_path, '"new"')
-    assert password_of(await LoginRereading(lambda: 1.0).renewed(before)) == "new"
+    assert password_of(await LoginRereading(lambda: 1.0).reload(before)) == "new"
 
 
 async def test_a_program_is_started_only_when_somebody_wants_it(secret: Path, tmp_path: Path) -> None:
@@ -69,6 +69,6 @@ async def test_a_program_is_started_only_when_somebody_wants_it(secret: Path, tm
     before = security(tmp_path, f'{{ command = ["cat", "{secret}"] }}')
     change(secret)
     rereading = LoginRereading(lambda: 100.0)
-    assert await rereading.renewed(before) is None
-    rereading.wish()
-    assert password_of(await rereading.renewed(before)) == "new"
+    assert await rereading.reload(before) is None
+    rereading.retry_now()
+    assert password_of(await rereading.reload(before)) == "new"

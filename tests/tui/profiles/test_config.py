@@ -277,9 +277,9 @@ def test_what_must_not_be_seen_is_masked_in_values_and_keys(file: Path) -> None:
 )
 def test_protected_topics_are_the_same_in_one_text_and_in_a_list(file: Path, written: str) -> None:
     guard = Guard(protected_topics=profile(file, f"protected_topics = {written}").protected_topics)
-    assert str(guard.protecting("payments-in")).lower() == "payments*"
-    assert str(guard.protecting("audit-1")).lower() == "audit*"
-    assert guard.protecting("orders") is None
+    assert str(guard.protecting_pattern("payments-in")).lower() == "payments*"
+    assert str(guard.protecting_pattern("audit-1")).lower() == "audit*"
+    assert guard.protecting_pattern("orders") is None
 
 
 @pytest.mark.parametrize(

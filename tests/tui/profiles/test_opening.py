@@ -79,6 +79,6 @@ def test_ssh_opens_no_window_for_a_password_until_somebody_logs_in(
         assert via is not None
         with pytest.raises(HopFailed, match="Permission denied"):
             via.open(Address("127.0.0.1", int(closed_port().partition(":")[2])), PATIENCE_S)
-        assert via.needs_person
+        assert via.needs_user_input
         via.log_in()
-        assert not via.needs_person
+        assert not via.needs_user_input

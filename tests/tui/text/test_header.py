@@ -21,7 +21,7 @@ OK = topic("orders", 2)
 
 
 def shown(snapshot: ClusterSnapshot, width: int = 80, **around: object) -> str:
-    judged = verdict(snapshot, ProblemWatch().look(snapshot, now=NOW), times=Times(is_utc=True), now=NOW)
+    judged = verdict(snapshot, ProblemWatch().check(snapshot, now=NOW), times=Times(is_utc=True), now=NOW)
     surroundings = Surroundings("local", verdict=judged, age=age_line(0.1, 1.0), **around)  # type: ignore[arg-type]
     return plain(arrange(segments(snapshot, surroundings), width)).rstrip()
 

@@ -364,7 +364,7 @@ async def test_a_move_that_has_ended_is_not_marked_any_more(stage: Stage) -> Non
         ui.app.pages.view.update_view()
         await ui.until(lambda: ui.lines[2].startswith("Reassignments  1 partition"))
         assert "marked" not in ui.text
-        assert ui.app.pages.view.chosen().partitions == {"payments": (1,)}
+        assert ui.app.pages.view.current_selection().partitions == {"payments": (1,)}
 
 
 async def test_locked_and_read_only_offer_none_of_it(stage: Stage) -> None:

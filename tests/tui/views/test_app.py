@@ -110,7 +110,7 @@ async def test_ten_times_the_same_sentence_is_one_toast() -> None:
 async def test_withheld_requests_are_retried_by_their_command_and_not_by_refresh() -> None:
     async with console(small()) as ui:
         cluster_id = ui.app.state.snapshot.cluster_id
-        slot = ClusterSlots(cluster_id).of(1)
+        slot = ClusterSlots(cluster_id).for_broker(1)
         assert slot.lock.try_acquire()
         slot.write(Unanswered(sent_at=0, overdue_at=0))
         slot.lock.release()

@@ -192,12 +192,12 @@ async def test_the_key_is_not_for_one_that_it_does_not_stand_beside(
 ) -> None:
     await ui.until(lambda: "press A to restart" in ui.text)
     await ui.press("tab")
-    assert "restart-connector" in ui.app.pages.view.offers()
+    assert "restart-connector" in ui.app.pages.view.offered_commands()
     monkeypatch.setattr(problems.Connector, "has_failed", property(lambda one: one.name == "bad"))
     monkeypatch.setattr(problems.Connector, "can_restart", property(lambda one: False))
     stub.put("bad", "RUNNING", "RUNNING", "FAILED", "FAILED")
     await ui.until(lambda: "press A" not in ui.text and "connector bad" in ui.text)
-    assert "restart-connector" not in ui.app.pages.view.offers()
+    assert "restart-connector" not in ui.app.pages.view.offered_commands()
 
 
 async def test_the_tabs_of_one_connector(stub: StubWorker, ui: Console) -> None:

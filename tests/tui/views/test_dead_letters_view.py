@@ -78,7 +78,7 @@ async def test_the_masks_of_both_topics_hold(little: LittleLetters, tmp_path: Pa
         assert ui.text.count("***") == 2
         assert "4111" not in ui.text
         letter = record(topic=DLQ, value=ORDER, headers=spring_headers("orders", 1, 0, "X", "no"))
-        in_the_tail = decoder_of(ui.app.state.settings, lambda: None).part_of(letter, RecordPart.VALUE)
+        in_the_tail = decoder_of(ui.app.state.settings, lambda: None).read_part(letter, RecordPart.VALUE)
         assert in_the_tail.text == '{"card":"***","order":7}'
 
 

@@ -113,7 +113,7 @@ async def test_while_nothing_moves_no_row_is_made_anew(monkeypatch: pytest.Monke
                     store.topics.put("orders", moves, moves)
                 for _ in store.topics.end(NOW + at, at, [300, 360, 288]):
                     pass
-                await ui.move(store.view(NOW + at, at, own=None, active_period_s=1.0))
+                await ui.move(store.snapshot(NOW + at, at, own=None, active_period_s=1.0))
             return len(made) - before
 
         topics = sum(not topic.is_internal for topic in small().topics)

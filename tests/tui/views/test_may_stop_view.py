@@ -132,8 +132,10 @@ async def test_what_happens_at_every_restart_is_no_refusal(brokers: Brokers) -> 
         assert "M add replica" in ui.keys
         await ui.until(lambda: "▲ Next: broker 1, but audit-0 would be offline." in ui.text)
         view = ui.app.pages.view
-        assert view.chosen_for("move").topics == ("audit",)
-        assert view.chosen_for("delete") == view.chosen() == Selection(thing=BrokerHere(1))
+        assert view.selection_for_command("move").topics == ("audit",)
+        assert (
+            view.selection_for_command("delete") == view.current_selection() == Selection(thing=BrokerHere(1))
+        )
         assert f"{well.shares[1].leaders} leaders would move" in ui.text
 
 
@@ -253,7 +255,7 @@ async def test_leaders_come_back_wherever_the_cursor_is(brokers: Brokers) -> Non
         await ui.until(lambda: "leadership of 1 partition" in ui.text)
         await ui.press("g")
         assert "E elect leaders" in ui.keys
-        assert ui.app.pages.view.chosen_for("elect").values["broker"] == 2
+        assert ui.app.pages.view.selection_for_command("elect").values["broker"] == 2
 
 
 async def test_it_rings_when_the_next_may_go(brokers: Brokers, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -36,14 +36,14 @@ async def test_what_fills_a_disk_comes_first_and_is_what_a_move_begins_with() ->
 
         await ui.press("4", "s", "s")
         assert first()[:2] == [("orders", "0", "2.0G"), ("payments", "1", "0")], "those of the leaders"
-        assert (first()[2][2], ui.app.pages.view.topic_here()) == ("?", "orders")
+        assert (first()[2][2], ui.app.pages.view.current_topic()) == ("?", "orders")
         await ui.press("2")
         await ui.until(lambda: "payments 2 9.0G ━━" in " ".join(ui.text.split()))
         await ui.press("enter")
         assert first() == [("payments", "0", "9.0G"), ("orders", "0", "1.0G"), ("payments", "1", "0")]
-        assert ui.app.pages.view.chosen() == Selection(thing=BrokerHere(2, "payments"))
+        assert ui.app.pages.view.current_selection() == Selection(thing=BrokerHere(2, "payments"))
         await ui.press("space")
-        chosen = ui.app.pages.view.chosen()
+        chosen = ui.app.pages.view.current_selection()
         assert (chosen.partitions, chosen.thing) == ({"payments": (0,)}, BrokerHere(2))
 
 

@@ -29,7 +29,7 @@ def path(tmp_path_factory: pytest.TempPathFactory) -> Path:
     studio = Studio(made, name="made-up")
     elected = ControllerChanged(Stamp(SourceName.POLL, studio.now), Controller(101, 1, "quorum"))
     studio.reducer.apply([*studio.batches[0], elected])
-    studio.recorder.beat(SourceHealth(0.1))
+    studio.recorder.tick(SourceHealth(0.1))
     for second in range(80):
         ids = (1, 3) if 20 <= second < 50 else (1, 2, 3)
         studio.now += 1
@@ -37,7 +37,7 @@ def path(tmp_path_factory: pytest.TempPathFactory) -> Path:
         studio.reducer.apply([event])
         studio.recorder.events([event])
         studio.recorder.rates(studio.rates.tick({"topic-1": [second, 2 * second], "topic-2": [9]}))
-        studio.recorder.beat(SourceHealth(0.1))
+        studio.recorder.tick(SourceHealth(0.1))
     studio.recorder.close()
     return made
 

@@ -34,10 +34,10 @@ async def test_keys_and_values_everywhere() -> None:
     assert '  Order {"id":7}  ' in line
     assert line.endswith('  Order {"id":8}\n')
     look = RecordLook(decoder, Times())
-    texts = [look.key_of(one).text, look.value_of(one).text, look.beginning_of(one).text]
+    texts = [look.decode_key(one).text, look.decode_value(one).text, look.decode_value_prefix(one).text]
     assert texts == ['{"id":7}', '{"id":8}', '{"id":8}']
     row = TailLook(decoder, Times(), 100, 0.0)
-    assert row.key_of(one).text == '{"id":7}'
+    assert row.decode_key(one).text == '{"id":7}'
     assert [run.text for run in row.line(one)[-2:]] == ["Order ", '{"id":8}']
     shown = "\n".join("".join(run.text for run in line) for line in record_lines(one, look, ""))
     assert f"avro  schema {GUID}  shop.Order" in shown

@@ -234,10 +234,10 @@ async def test_marks_that_the_filter_hides_decide_nothing_and_all_end_with_a_cha
     async with console(kraft([topic(name) for name in ("a", "b", "old-orders", "orders")])) as ui:
         await ui.press("3", "space", "space", "slash")
         view = ui.app.pages.view
-        assert view.chosen().topics == ("a", "b")
+        assert view.current_selection().topics == ("a", "b")
         await ui.type("orders")
         await ui.press("enter")
-        assert view.chosen().topics == ("orders",)
+        assert view.current_selection().topics == ("orders",)
         assert "0 marked, 2 hidden" in ui.lines[2]
         ui.app.state.changes_done += 1
         await ui.press("escape")
@@ -248,16 +248,16 @@ async def test_marks_that_the_filter_hides_decide_nothing_and_all_end_with_a_cha
 async def test_marks_that_problems_only_hides_decide_nothing() -> None:
     async with console(small()) as ui:
         await ui.press("3", "space", "z")
-        assert not ui.app.pages.view.chosen().is_marked
+        assert not ui.app.pages.view.current_selection().is_marked
         assert "0 marked, 1 hidden" in ui.lines[2]
         await ui.press("z")
-        assert ui.app.pages.view.chosen().topics == ("audit.log",)
+        assert ui.app.pages.view.current_selection().topics == ("audit.log",)
 
 
 async def test_space_leaves_the_cursor_where_nothing_can_be_marked() -> None:
     async with console(small()) as ui:
         await ui.press("2", "space")
-        assert ui.app.pages.view.chosen().values["broker"] == 1
+        assert ui.app.pages.view.current_selection().values["broker"] == 1
 
 
 async def test_marks_on_the_page_of_a_topic_end_with_a_change() -> None:
@@ -266,4 +266,4 @@ async def test_marks_on_the_page_of_a_topic_end_with_a_change() -> None:
         assert "2 marked" in ui.text
         ui.app.state.changes_done += 1
         await ui.pass_time(1)
-        assert not ui.app.pages.view.chosen().is_marked
+        assert not ui.app.pages.view.current_selection().is_marked

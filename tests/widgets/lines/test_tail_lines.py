@@ -162,7 +162,7 @@ async def test_other_lines_with_the_cursor_where_it_belongs() -> None:
         app.lines.show(Numbered(0, 50, "other"), cursor=33)
         assert app.lines.cursor == 33
         assert "other 33" in words(app.lines)
-        app.lines.show_anew(Numbered(0, 3, "again"))
+        app.lines.restart_with(Numbered(0, 3, "again"))
         assert app.lines.is_following
         assert words(app.lines) == ["again 0", "again 1", "again 2"]
 

@@ -63,21 +63,21 @@ def test_a_slow_line_gets_parts_that_do_not_hold_a_key_up() -> None:
     answers = ((100, 0.05), (4_000, 0.25), (4_000, 0.25), (4_000, 0.051))
     told = []
     for size, seconds in answers:
-        column = int(way.question(size).partition(";")[2].partition("H")[0]) - 1
+        column = int(way.register_frame(size).partition(";")[2].partition("H")[0]) - 1
         now += seconds
-        way.answered(column, now)
-        told.append(way.most_bytes)
+        way.acknowledge(column, now)
+        told.append(way.max_frame_bytes)
     assert told == [float("inf"), float("inf"), pytest.approx(1_500), float("inf")]
 
 
 def test_an_answer_counts_for_all_frames_before_it_and_a_lost_one_is_not_waited_for() -> None:
     way = FramesUnderWay(lambda: 0.0)
-    way.question(5_000)
-    way.question(10)
+    way.register_frame(5_000)
+    way.register_frame(10)
     assert not way.has_room
-    way.answered(2, 0.0)
+    way.acknowledge(2, 0.0)
     assert way.has_room
-    assert not way.is_asking
+    assert not way.has_pending
     way.question(5_000)
     way.give_up()
     assert way.has_room

@@ -67,11 +67,11 @@ def test_differences_lead_to_what_textual_would_have_written() -> None:
         copy, shown, written = ScreenCopy(SIZE, ColorSystem.TRUECOLOR), Emulator(*SIZE), Emulator(*SIZE)
         for turn in range(8):
             update = part(dice) if turn and dice.random() < 0.8 else whole(dice)
-            copy.take(update)
+            copy.apply_update(update)
             written.feed(update.render_segments(console).encode())
             if dice.random() < 0.7:
                 shown.feed(copy.difference().encode())
-                copy.is_sent()
+                copy.mark_sent()
         shown.feed(copy.difference().encode())
         assert seen(shown) == seen(written)
 
@@ -87,9 +87,9 @@ def test_half_of_a_wide_character_is_none() -> None:
 
 def test_what_a_terminal_lost_is_sent_again() -> None:
     copy = ScreenCopy(SIZE, ColorSystem.TRUECOLOR)
-    copy.take(whole(random.Random(4)))
+    copy.apply_update(whole(random.Random(4)))
     first = copy.difference()
-    copy.is_sent()
+    copy.mark_sent()
     assert copy.difference() == ""
-    copy.forget()
+    copy.invalidate()
     assert copy.difference() == first

@@ -58,7 +58,7 @@ async def check_access(
         )
         return Exit.DONE
     rows = [
-        (operation.value, verdict.answer.value, safe(verdict.sentence))
+        (operation.value, verdict.answer.value, safe(verdict.explanation))
         for operation, verdict in by_operation.items()
     ]
     print_lines([*table_lines(("OPERATION", "ANSWER", "REASON"), rows), acl_rows.SUPER_USERS])

@@ -44,7 +44,7 @@ class _WaitDeadline:
         self._deadline: Final = time.monotonic() + (wait_s or 0.0)
         self._last_reason: str | None = None
 
-    def goes_on(self, reason: str) -> bool:
+    def keep_waiting(self, reason: str) -> bool:
         """Return whether there is time left. If so, print the reason for waiting, unless it is unchanged."""
         if time.monotonic() >= self._deadline:
             return False
@@ -77,7 +77,7 @@ async def may_stop(
             complain(with_advice(error))
             return Exit.NO_CONNECTION
         except AdapterError as error:
-            if not (_is_transient(error) and wait.goes_on(str(error))):
+            if not (_is_transient(error) and wait.keep_waiting(str(error))):
                 raise
             await asyncio.sleep(RETRY_S)
     for detail in dict.fromkeys(with_detail(reason) for reason in judgement.blocks if reason.detail):
@@ -117,10 +117,10 @@ async def _poll_until_safe(
         polls_controllers=bool(cluster.target.bootstrap_controllers),
     )
     while True:
-        judgement = await check.look()
+        judgement = await check.check()
         if not judgement.may_stop:
             _require_nodes_exist(cluster.newest(), ids)
-            if any(reason.is_permanent for reason in judgement.blocks) or not wait.goes_on(
+            if any(reason.is_permanent for reason in judgement.blocks) or not wait.keep_waiting(
                 waiting(judgement)
             ):
                 return judgement
@@ -129,7 +129,7 @@ async def _poll_until_safe(
         if not snapshot.is_partial:
             if not was_partial:  # otherwise the yes may predate the latest metadata
                 return judgement
-        elif not wait.goes_on("the cluster metadata is incomplete"):
+        elif not wait.keep_waiting("the cluster metadata is incomplete"):
             tell_faults(snapshot.faults)
             return with_blocks(judgement, unverified(Unseen.METADATA))
 

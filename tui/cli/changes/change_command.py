@@ -90,7 +90,7 @@ class ChangeCommand(StrictCommand):
         from ktui.tui.cli.changes.run_change import change_cluster
 
         confirmed, validate_only = given.pop(CONFIRMED, None), given.pop(_VALIDATE_ONLY, False)
-        change = operation.asked(values_given(operation, given))
+        change = operation.build_change(values_given(operation, given))
         operation_of(change).check(change)
         run_command(lambda: change_cluster(target, change, confirmed=confirmed, is_tried=validate_only))
 
@@ -255,7 +255,7 @@ def _read_secret(field: Field, source: str, value: str) -> Secret:
     class OptionTable(Table):
         """A config table whose errors name the command-line option that supplied the secret."""
 
-        def bad(self, name: str, reason: str) -> ConfigError:
+        def error(self, name: str, reason: str) -> ConfigError:
             """Return a ConfigError that names the option, or that says that nothing was entered at the prompt."""
             del name
             if source not in _SECRET_SOURCES:

@@ -36,7 +36,7 @@ async def change_cluster(
     With `is_tried`, the cluster only validates the change. `tells` receives the success message.
     """
     async with open_cluster(target, for_change=True) as cluster:
-        await (cluster.snapshot() if operation_of(change).reads_snapshot else cluster.reached())
+        await (cluster.snapshot() if operation_of(change).reads_snapshot else cluster.wait_until_reachable())
         if is_tried:
             return await validate(cluster.operator, change)
         return await carry_out(cluster.operator, change, confirmed=confirmed, tells=tells)
@@ -83,7 +83,7 @@ async def validate(operator: Operator, change: Change) -> int:
         say(fact)
     for warning in plan.warnings:
         complain(f"note: {safe(warning)}")
-    say(operation_of(change).tried(change, result))
+    say(operation_of(change).dry_run_message(change, result))
     return Exit.DONE
 
 
@@ -105,7 +105,7 @@ async def typed_for(plan: Plan, confirmed: str | None) -> str | None:
             f"with --confirm {safe(shlex.quote(confirmation.expected))}.",
         )
     lines = [*map(safe, plan.facts)]
-    spaces_hint = ", including the leading or trailing spaces," if confirmation.has_blanks_at_ends else ""
+    spaces_hint = ", including the leading or trailing spaces," if confirmation.has_surrounding_spaces else ""
     return await typed_line(
         "\n".join([*lines, f"Type {safe(confirmation.expected)}{spaces_hint} to continue: "])
     )

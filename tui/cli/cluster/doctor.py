@@ -142,7 +142,7 @@ async def _check_brokers(
 
     is_healthy = True
     async for finding in check_up(target, cluster_id):
-        is_healthy = is_healthy and finding.is_well
+        is_healthy = is_healthy and finding.is_ok
         for line in finding_lines(finding, is_coloured=takes_colour()):
             emit(line)
         if isinstance(finding, Rights) and finding.cluster_id is not None:

@@ -140,7 +140,7 @@ def _connection_lines(attempt: Reached, is_coloured: bool) -> Iterator[str]:
         yield f"{prefix}: {steps}, but {toned(f'it {safe(mismatch.reason)}', Tone.BAD, is_coloured=is_coloured)}"
         yield f"  {'':<10} hint: {advice(mismatch.step, mismatch.reason, is_advertised=attempt.is_advertised)}"
         return
-    if attempt.is_well:
+    if attempt.is_ok:
         release = f", Kafka {attempt.release}" if attempt.release else ""
         mode = f", {MODE_WORD[attempt.mode]}" if attempt.mode is not Mode.UNKNOWN else ""
         yield f"{prefix}: {steps} in {attempt.seconds * 1000:.0f} ms{release}{mode}"
@@ -163,4 +163,4 @@ def _format_certificate(lifetime: Lifetime, is_coloured: bool) -> str:
     tone = (
         Tone.BAD if not lifetime.is_good(now) else Tone.WARN if lifetime.is_nearly_over(now) else Tone.NORMAL
     )
-    return toned(f"certificate {lifetime.sentence(now)}", tone, is_coloured=is_coloured)
+    return toned(f"certificate {lifetime.describe(now)}", tone, is_coloured=is_coloured)

@@ -93,4 +93,4 @@ async def _find_uncreatable_topics(pool: BrokerPool, timeout_s: float) -> Mappin
 async def _fetch_topic_names(pool: BrokerPool, timeout_s: float) -> list[str]:
     client = KafkaClient(pool, timeout_s=timeout_s)
     raw = await client.on_any_broker(ApiKey.METADATA, lambda link: fetch_metadata(link, None), is_large=True)
-    return [topic.name for topic in (await in_steps(MetadataDecoder().whole(raw))).changed]
+    return [topic.name for topic in (await in_steps(MetadataDecoder().decode_all(raw))).changed]

@@ -41,7 +41,7 @@ async def _stream_events(target: ConnectionConfig, *, as_json: bool) -> int:
     ) as cluster:
         output = Output()
         printer = RawLines(cluster.timeline) if as_json else FoldedLines(cluster.timeline)
-        tasks = [asyncio.create_task(printer.write(output)), asyncio.create_task(output.gone())]
+        tasks = [asyncio.create_task(printer.write(output)), asyncio.create_task(output.wait_closed())]
         try:
             snapshot = await cluster.connected()
             if not as_json:

@@ -150,7 +150,7 @@ async def _run_status(
         while True:
             report = await look_at(target, cluster, watch, dated, groups_s)
             code = report.code(is_strict=is_strict)
-            if watch_s is not None and (silence := cluster.silence) is not None:
+            if watch_s is not None and (silence := cluster.connection_error) is not None:
                 complain(with_advice(silence))
             else:
                 has_connectors = report.connectors is not None

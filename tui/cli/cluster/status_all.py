@@ -23,6 +23,7 @@ from ktui.adapters.live.one_round import OpenCluster, open_cluster
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.adapters.problems.model import Problem, Severity
 from ktui.adapters.watching.day import State, read_day
+from ktui.aliases import method_aliases
 from ktui.tui.cli.cluster.status_connectors import Dated
 from ktui.tui.cli.cluster.status_json import controller_document, counts
 from ktui.tui.cli.cluster.status_look import Look, look_at, unreachable_listeners, worst_code
@@ -62,6 +63,7 @@ _STATES: Final = ("red", "amber", "unknown", "partly known", "well")
 """The cluster states in output order."""
 
 
+@method_aliases(tell="record_result")
 @dataclass
 class Asked:
     """The latest status of one profile's cluster."""
@@ -76,7 +78,7 @@ class Asked:
     """Set once the first check has succeeded or failed."""
     is_strict: bool = False
 
-    def tell(self, look: Look | None, error: str | None = None) -> None:
+    def record_result(self, look: Look | None, error: str | None = None) -> None:
         """Store the result of a check, which is either a report or an error."""
         self.look, self.error = look, error
         self.seen_at = self.seen_at if look is None else time.monotonic()
@@ -178,10 +180,10 @@ async def _check_profile(status: Asked, given: dict[str, Any]) -> None:
         async with open_cluster(target, counts_hidden=True, with_timeline=is_watching) as cluster:
             await _poll_cluster(status, cluster, given["groups_s"], given["watch_s"])
     except AdapterError as error:
-        status.tell(None, _failure_reason(error))
+        status.record_result(None, _failure_reason(error))
     except Exception as error:  # The other clusters are still reported.
         log.exception("could not check %s", status.profile.name)
-        status.tell(
+        status.record_result(
             None, f"unexpected {type(error).__name__}. Run ktui status -p {status.profile.name} for details"
         )
 
@@ -197,14 +199,14 @@ async def _poll_cluster(
         try:
             report = await look_at(cluster.target, cluster, watch, dated, groups_s)
         except AdapterError as error:
-            status.tell(None, _failure_reason(error, cluster.target))
+            status.record_result(None, _failure_reason(error, cluster.target))
         else:
-            if (silence := cluster.silence) is not None:
-                status.tell(None, _failure_reason(silence, cluster.target))
+            if (silence := cluster.connection_error) is not None:
+                status.record_result(None, _failure_reason(silence, cluster.target))
             elif (unreachable := unreachable_listeners(report.wrong)) is not None:
-                status.tell(None, f"{unreachable.reason}; try: {shell_step(unreachable)}")
+                status.record_result(None, f"{unreachable.reason}; try: {shell_step(unreachable)}")
             else:
-                status.tell(report)
+                status.record_result(report)
         if watch_s is None:
             return
         await asyncio.sleep(watch_s)
@@ -212,7 +214,7 @@ async def _poll_cluster(
 
 def _failure_reason(error: AdapterError, target: ConnectionConfig | None = None) -> str:
     """Return the message for a failed check, with advice or a note that an interactive login is required."""
-    needs_person = target is not None and target.via is not None and target.via.needs_person
+    needs_person = target is not None and target.via is not None and target.via.needs_user_input
     return NEEDS_LOGIN if needs_person or isinstance(error, NeedsLogin) else with_advice(error)
 
 
@@ -262,7 +264,11 @@ def _status_row(status: Asked) -> tuple[str, ...]:
         return (*first, UNKNOWN, UNKNOWN, UNKNOWN, "", safe(status.error or ""))
     snapshot, problems, worst = status.look.snapshot, status.look.wrong, status.worst
     summary = [] if worst is None else [": ".join(filter(None, (what(worst), effect_words(worst.effect))))]
-    summary += [f"{counted(len(problems.wrong) - 1, 'more problem')}"] if len(problems.wrong) > 1 else []
+    summary += (
+        [f"{counted(len(problems.counted_problems) - 1, 'more problem')}"]
+        if len(problems.counted_problems) > 1
+        else []
+    )
     summary += [f"unknown: {gaps(problems)}"] if problems.not_known else []
     no_controller = "none" if snapshot.has_no_controller else UNKNOWN
     return (

@@ -107,7 +107,7 @@ async def with_members(
     connectors = [
         known[connector.key][1] if connector.key in known else connector for connector in seen.connectors
     ]
-    return replace(seen, connectors=await members.marked(connectors))
+    return replace(seen, connectors=await members.mark_departed_workers(connectors))
 
 
 async def look_at_connectors(target: ConnectionConfig) -> ConnectorsSeen:

@@ -51,7 +51,7 @@ async def look_at(
     from ktui.adapters.groups.view import EMPTY_GROUPS
 
     connectors_task = None if not target.connect else asyncio.create_task(_fetch_connectors(target))
-    snapshot = await cluster.as_reached(await cluster.snapshot())
+    snapshot = await cluster.with_reachability(await cluster.snapshot())
     if snapshot.listener_fault is None:
         snapshot = await cluster.with_internal_topics(snapshot)
     connector_report = (
@@ -61,7 +61,9 @@ async def look_at(
     )
     connectors = NOT_ASKED if connector_report is None else connector_report.view
     groups = EMPTY_GROUPS if groups_s is None else await _check_groups(cluster, snapshot, groups_s)
-    return Look(snapshot, connector_report, groups, watch.look(snapshot, groups, connectors, now=time.time()))
+    return Look(
+        snapshot, connector_report, groups, watch.check(snapshot, groups, connectors, now=time.time())
+    )
 
 
 async def _fetch_connectors(target: ConnectionConfig) -> ConnectorsSeen:
@@ -115,7 +117,7 @@ def verdict(snapshot: ClusterSnapshot, wrong: ProblemsView | None = None) -> Exi
     from ktui.adapters.problems.model import Kind
 
     if wrong is None:
-        wrong = ProblemWatch().look(snapshot, now=snapshot.taken_at)
+        wrong = ProblemWatch().check(snapshot, now=snapshot.taken_at)
     if unreachable_listeners(wrong) is not None or wrong.of(Kind.CLUSTER_MISMATCH):
         return Exit.NO_CONNECTION
     if any(map(_fails_health_check, wrong.problems)) or _is_controller_unreported(snapshot):
@@ -142,7 +144,7 @@ def _fails_health_check(problem: Problem) -> bool:
         Kind.TASK_FAILED,
     )
     stops_clients = problem.effect.offline > 0 or problem.effect.refuse_writes > 0
-    return problem.colours and (problem.kind in fatal or stops_clients)
+    return problem.affects_health and (problem.kind in fatal or stops_clients)
 
 
 def _is_controller_unreported(snapshot: ClusterSnapshot) -> bool:

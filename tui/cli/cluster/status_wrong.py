@@ -63,12 +63,12 @@ def _headline(view: ProblemsView, unchecked: Sequence[str], *, passes: bool) -> 
         return f"Cluster unreachable: {safe(unreachable.reason or '')}"
     not_known = [area for area in view.not_known if area not in unchecked]
     unknown_suffix = f"; unknown: {', '.join(map(safe, not_known))}" if not_known else ""
-    if not view.wrong and not passes:
+    if not view.counted_problems and not passes:
         return f"Health could not be confirmed{unknown_suffix}"
-    if not view.wrong:
+    if not view.counted_problems:
         return f"No problems found{' in the available data' if unknown_suffix else ''}{unknown_suffix}"
-    has_several = len(view.wrong) > 1
-    return f"{counted(len(view.wrong), 'problem')}{', worst first' if has_several else ''}{unknown_suffix}"
+    has_several = len(view.counted_problems) > 1
+    return f"{counted(len(view.counted_problems), 'problem')}{', worst first' if has_several else ''}{unknown_suffix}"
 
 
 def _problem_row(problem: Problem, now: float) -> tuple[str, ...]:

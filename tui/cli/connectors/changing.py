@@ -30,7 +30,7 @@ def change_as_given(operation: Operation[Any], target: ConnectionConfig, given: 
     """
     workers = workers_of(with_connect(target, given["connect"]))
     is_new = operation.change is CreateConnector
-    change = operation.asked({**values_given(operation, given), "worker": workers[0]})
+    change = operation.build_change({**values_given(operation, given), "worker": workers[0]})
     name, confirmed = change.connector, given.get(CONFIRMED)
 
     async def run() -> int:

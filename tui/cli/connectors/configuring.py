@@ -21,7 +21,9 @@ async def validate(target: ConnectionConfig, name: str, file: str, *, as_json: b
     worker = await worker_for_new(workers_of(target))
     known = await _current_configuration(worker, name, values)
     invalid = [
-        setting for setting in await worker.check(name, known.meant(values)) if setting.complaint is not None
+        setting
+        for setting in await worker.validate(name, known.resolve_masked(values))
+        if setting.complaint is not None
     ]
     if as_json:
         errors = [{"setting": setting.name, "reason": setting.complaint} for setting in invalid]
@@ -44,7 +46,7 @@ async def _current_configuration(worker: Worker, name: str, values: Values) -> C
     except RequestError as error:
         if error.code != NOT_FOUND:
             raise
-        return await worker.declared(values)
+        return await worker.declared_passwords(values)
 
 
 async def show_offsets(target: ConnectionConfig, name: str, *, as_json: bool) -> int:
@@ -57,6 +59,6 @@ async def show_offsets(target: ConnectionConfig, name: str, *, as_json: bool) ->
     if not offsets:
         complain(f"{safe(name)} has no offsets yet.")
         return Exit.DONE
-    rows = [(safe(offset.where), safe(offset.told)) for offset in offsets]
+    rows = [(safe(offset.partition_text), safe(offset.offset_text)) for offset in offsets]
     print_lines(table_lines(("PARTITION", "OFFSET"), rows))
     return Exit.DONE

@@ -91,7 +91,7 @@ async def _add_cluster_details(
                 reader.details(listed), with_states_since(cluster.pool, snapshot.topics, connectors)
             )
             members = ConnectMembers(cluster.pool, lambda: snapshot)
-            return lags, await members.marked(with_times)
+            return lags, await members.mark_departed_workers(with_times)
     except AdapterError as error:
         complain(f"note: the lag is unknown: {safe(str(error))}")
         return {}, connectors

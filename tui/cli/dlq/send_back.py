@@ -24,7 +24,7 @@ def send_back(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui dlq send-back` with the parsed options, and exit the process."""
     executes, as_json = given.pop("executes"), given.pop("as_json")
     operation = BY_NAME["send-back"]
-    change = operation.asked(values_given(operation, given))
+    change = operation.build_change(values_given(operation, given))
     operation.check(change)
     run_command(lambda: _send_back(target, change, executes=executes, as_json=as_json))
 

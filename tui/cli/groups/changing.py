@@ -47,7 +47,7 @@ def resets_of(groups: Sequence[str], **given: Any) -> list[ResetOffsets]:
     """
     operation = BY_NAME["reset-offsets"]
     values = values_given(operation, {"group": groups[0], **given})
-    changes: list[ResetOffsets] = [operation.asked({**values, "group": group}) for group in groups]
+    changes: list[ResetOffsets] = [operation.build_change({**values, "group": group}) for group in groups]
     file = changes[0].file
     if not file:
         return changes
@@ -66,7 +66,7 @@ async def reset_groups(
     If any reset would be blocked, none is applied.
     """
     async with open_cluster(target, for_change=True) as cluster:
-        await cluster.reached()
+        await cluster.wait_until_reachable()
         executor = cluster.operator
         plans = [await executor.plan(change) for change in changes] if exports or executes else []
         if exports:
@@ -117,7 +117,7 @@ async def export_offsets(target: ConnectionConfig, groups: Sequence[str], topics
     only = [parse_only(text) for text in topics]
     selected_topics = {topic for topic, _ in only}
     async with open_cluster(target, for_change=True) as cluster:
-        await cluster.reached()
+        await cluster.wait_until_reachable()
         by_group = {}
         code = Exit.DONE
         admin = cluster.operator.admin

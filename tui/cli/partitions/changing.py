@@ -69,7 +69,7 @@ async def elect(target: ConnectionConfig, named: Sequence[str]) -> int:
 def reassign_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui partition reassign` with the parsed options, and exit the process."""
     operation = ReassignOperation()
-    change = operation.asked(values_given(operation, given))
+    change = operation.build_change(values_given(operation, given))
     executes, waits = given["is_real"], not given["no_wait"]
     run_command(
         lambda: reassign(target, change.wanted, throttle=change.throttle, is_real=executes, waits=waits)
@@ -82,15 +82,15 @@ async def reassign(
     """Show the reassignment plan, or start the reassignment if `is_real` is set. With `waits`, wait until it
     finishes.
     """
-    moves = wanted.told(note)
+    moves = wanted.explicit_moves(note)
     async with open_cluster(target, for_change=True) as cluster:
         snapshot = with_topics(await cluster.snapshot())
         if moves is None:
-            moves = wanted.chosen(snapshot, await running_moves(cluster.operator.admin, target.timeout_s))
-        if not moves and wanted.drained is None:
+            moves = wanted.plan_moves(snapshot, await running_moves(cluster.operator.admin, target.timeout_s))
+        if not moves and wanted.drained_broker is None:
             say("No reassignment is needed: the replicas are already assigned as requested.")
             return Exit.DONE
-        change = Reassign(moves, throttle, waits, wanted.drained)
+        change = Reassign(moves, throttle, waits, wanted.drained_broker)
         try:
             if not is_real:
                 return await show_plan(
@@ -106,7 +106,7 @@ async def cancel(target: ConnectionConfig, named: Sequence[str]) -> int:
     """Cancel the reassignments of the named partitions, or all running reassignments if none is named."""
     requested = parse_partitions(named)
     async with open_cluster(target, for_change=True) as cluster:
-        await cluster.reached()
+        await cluster.wait_until_reachable()
         for name in requested:
             await topic_there(cluster.operator.admin, name)
         running = await running_moves(cluster.operator.admin, target.timeout_s)

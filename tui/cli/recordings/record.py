@@ -134,7 +134,7 @@ async def _run_recording(target: ConnectionConfig, store: Store, name: str, for_
             deadline = None if for_s is None else started + for_s
 
             def report_progress() -> None:
-                reporter.second(session.progress, session.error, has_given_up=session.has_given_up_login)
+                reporter.update(session.progress, session.error, has_given_up=session.has_given_up_login)
 
             await session.record(report_progress, until=deadline)
     finally:
@@ -153,7 +153,7 @@ class _RecordingReporter:
         self._error: str | None = None
         self._has_given_up = False
 
-    def second(self, progress: Progress, error: str | None, *, has_given_up: bool = False) -> None:
+    def update(self, progress: Progress, error: str | None, *, has_given_up: bool = False) -> None:
         """Print any change in the error state, and the size if a report is due. Called once per second."""
         current_error = f"cannot write the recording: {progress.failed}" if progress.failed else error
         if (current_error is None) is not (self._error is None):

@@ -133,7 +133,7 @@ def play(
 
 def go_before_the_problem(player: Player) -> None:
     """Seek to shortly before the first problem, so that the viewer sees it happen."""
-    while player.look_for_problem() is None:
+    while player.find_next_problem() is None:
         pass
     player.seek(player.at - LEAD_S)
 
@@ -153,7 +153,8 @@ def _print_recorded_status(player: Player, given: dict[str, Any]) -> int:
     if range_note:
         complain(f"note: {range_note}")
     begins, ends, position = (
-        times.moment(at).isoformat(timespec="seconds") for at in (tape.begins_at, tape.ends_at, player.at)
+        times.to_datetime(at).isoformat(timespec="seconds")
+        for at in (tape.begins_at, tape.ends_at, player.at)
     )
     lines = [f"Recording   {begins} to {ends}, showing {position}"]
     silent_s = player.silent_s or 0.0
@@ -163,7 +164,7 @@ def _print_recorded_status(player: Player, given: dict[str, Any]) -> int:
         )
     problems = player.shown.problems()
     if problems is None:
-        problems = ProblemWatch().look(player.snapshot, connectors=player.shown.connectors(), now=player.at)
+        problems = ProblemWatch().check(player.snapshot, connectors=player.shown.connectors(), now=player.at)
     code = verdict(player.snapshot, problems)
     if _report_damage(player) or silent_s >= OLD_S or UNREADABLE in problems.not_known:
         code = max(code, Exit.UNHEALTHY)

@@ -54,14 +54,14 @@ class InputRecords:
             buffer += first
             self._check_length(buffer, line_number)
             for start in others:
-                record = self.lines.record(bytes(buffer), line_number)
+                record = self.lines.parse_line(bytes(buffer), line_number)
                 if record is not None:
                     yield record
                 line_number += 1
                 buffer = bytearray(start)
                 if line_number % _LINES_PER_YIELD == 0:
                     await asyncio.sleep(0)
-        record = self.lines.record(bytes(buffer), line_number) if buffer else None
+        record = self.lines.parse_line(bytes(buffer), line_number) if buffer else None
         if record is not None:
             yield record
 
@@ -69,13 +69,15 @@ class InputRecords:
         """Raise an error if the buffered line is already too long to become a record."""
         limit = self.tally.limit
         longest = (
-            LONGEST_LINE if limit is None else min(LONGEST_LINE, self.lines.longest(limit.uncompressed_bytes))
+            LONGEST_LINE
+            if limit is None
+            else min(LONGEST_LINE, self.lines.max_line_bytes(limit.uncompressed_bytes))
         )
         if len(buffer) <= longest:
             return
         if limit is None or longest == LONGEST_LINE:
             raise ConfigError(f"line {line_number} is longer than {longest:,} bytes")
-        raise limit.refusal(line_number, f"a line of more than {longest:,} bytes")
+        raise limit.too_large_error(line_number, f"a line of more than {longest:,} bytes")
 
     def _start_read(self) -> asyncio.Future[bytes | Exception]:
         """Start reading the next chunk in a thread, and return a future for the data or the error."""

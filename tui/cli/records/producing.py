@@ -40,7 +40,7 @@ async def produce_lines(
     if by is not None or target.schema_files:
         lines = replace(lines, encoders=await in_thread(partial(_load_encoders, target, topic, by)))
     async with open_cluster(target, for_change=True) as cluster:
-        await cluster.reached()
+        await cluster.wait_until_reachable()
         tally = Tally()
         records = InputRecords(lines, tally=tally)
         change = Produce(topic, records, tally, largest_record=largest_record)

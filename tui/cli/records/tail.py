@@ -157,19 +157,21 @@ def spec_of(
     now_ms = time.time_ns() // 1_000_000
     record_filter = Filter()
     if partitions:
-        record_filter = record_filter.joined(Filter((), _parse_option(partitions_of, ",".join(partitions))))
+        record_filter = record_filter.intersect(
+            Filter((), _parse_option(partitions_of, ",".join(partitions)))
+        )
     if key is not None:
-        record_filter = record_filter.joined(
+        record_filter = record_filter.intersect(
             Filter((conditions.KeyIs(_parse_option(key_bytes, key, KeyFormat(key_format))),))
         )
     if key_regex is not None:
-        record_filter = record_filter.joined(
+        record_filter = record_filter.intersect(
             Filter((conditions.KeyMatches(_parse_option(compiled, key_regex)),))
         )
     if trace is not None:
-        record_filter = record_filter.joined(Filter((_parse_option(of_trace, trace),)))
+        record_filter = record_filter.intersect(Filter((_parse_option(of_trace, trace),)))
     for text in where:
-        record_filter = record_filter.joined(_parse_option(parse_filter, text, now_ms))
+        record_filter = record_filter.intersect(_parse_option(parse_filter, text, now_ms))
     if record_filter.contradiction is not None:
         raise click.UsageError(f"{record_filter.contradiction[0].upper()}{record_filter.contradiction[1:]}.")
     default = LATEST if follows else EARLIEST

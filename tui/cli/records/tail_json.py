@@ -46,7 +46,7 @@ def _multi_topic_fields(view: TailSnapshot) -> Json:
         "partitioner": partitioners.pop() if len(partitioners) == 1 else None,
         "samples": sum(topic.evidence.samples for topic in view.topics),
         "topics": [_topic_summary(topic) for topic in view.topics],
-        "no_match_in": list(view.topics_without),
+        "no_match_in": list(view.topics_without_matches),
     }
 
 

@@ -11,6 +11,7 @@ from typing import Final, Protocol
 
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.tail_view import TailSnapshot
+from ktui.aliases import method_aliases
 from ktui.tui.cli.exits import note, write_error
 from ktui.tui.lists.search_words import estimate, how_far
 
@@ -29,6 +30,7 @@ class Reading(Protocol):
         """Return the tail's latest snapshot."""
 
 
+@method_aliases(of="track", out_of_the_way="hidden", tell="update")
 class Progress:
     """A progress display for long searches on standard error. The line that updates in place appears only on a
     terminal.
@@ -41,7 +43,7 @@ class Progress:
         self._line_length = 0
 
     @asynccontextmanager
-    async def of(self, reading: Reading) -> AsyncIterator[None]:
+    async def track(self, reading: Reading) -> AsyncIterator[None]:
         """Show the progress of the tail while the block runs."""
         poll_task = asyncio.create_task(self._poll(reading))
         try:
@@ -51,7 +53,7 @@ class Progress:
             self._overwrite_line("")
 
     @contextmanager
-    def out_of_the_way(self) -> Iterator[None]:
+    def hidden(self) -> Iterator[None]:
         """Hide the progress line while the block prints records, which may go to the same terminal."""
         self._overwrite_line("")
         self._is_hidden = True
@@ -64,13 +66,13 @@ class Progress:
         """Update the display periodically, if it is enabled."""
         while self._is_enabled:
             await asyncio.sleep(_POLL_INTERVAL_S)
-            self.tell(reading.view)
+            self.update(reading.view)
 
-    def tell(self, view: TailSnapshot) -> None:
+    def update(self, view: TailSnapshot) -> None:
         """Update the display from a snapshot. Without a filter nothing is shown, because the records themselves
         show progress.
         """
-        if self._is_hidden or view.spec.filter.takes_all:
+        if self._is_hidden or view.spec.filter.matches_all:
             return
         if not self._is_long and (estimate_text := estimate(view)) is not None:
             self._is_long = True

@@ -9,6 +9,7 @@ from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.records.decoding.plain import read_as
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_view import StopReason, TailSnapshot
+from ktui.aliases import method_aliases
 from ktui.tui.lists.search_words import SINCE_WIDTH, partitions_searched, time_since
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.words import ABSENT, EMPTY
@@ -22,6 +23,7 @@ _MAX_DISPLAY_CHARS: Final = 4_000
 """The maximum number of characters of a value to process when lines are cut to the terminal width."""
 
 
+@method_aliases(of="cells_for")
 class Between:
     """The extra columns for output from several topics: the time since the previous record, and the topic."""
 
@@ -29,7 +31,7 @@ class Between:
         self.topic_width = 0
         self._previous_timestamp = -1
 
-    def of(self, record: Record) -> list[str]:
+    def cells_for(self, record: Record) -> list[str]:
         """Return the two cells for a record, and remember its timestamp for the next one."""
         since, self._previous_timestamp = (
             time_since(self._previous_timestamp, record.timestamp),
@@ -54,8 +56,8 @@ def record_line(
     value = _format_part(record, RecordPart.VALUE, limit, decoder)
     parts = [_format_timestamp(record.timestamp), f"p{record.partition}", str(record.offset), key]
     if between is not None:
-        parts[1:1] = between.of(record)
-    if headers := record.headers if decoder is None else decoder.headers_of(record):
+        parts[1:1] = between.cells_for(record)
+    if headers := record.headers if decoder is None else decoder.masked_headers(record):
         parts.append("{" + ", ".join(_format_header(name, value, limit) for name, value in headers) + "}")
     parts.append(value)
     line = "  ".join(parts)
@@ -131,7 +133,7 @@ def _format_part(
         decoder.is_masked(record.topic, part, record.headers) or decoder.is_decoded(record, part)
     ):
         return _format_bytes(data, limit) if form is TextForm.TEXT else _format_as(data, limit, form)
-    decoded = decoder.part_of(record, part)
+    decoded = decoder.read_part(record, part)
     if decoded.note and not decoded.is_masked:
         return f"{MARK} {_format_bytes(data, limit)} ({safe(decoded.note)})"
     return safe(f"{decoded.short_type} {decoded.text[:limit]}".lstrip())

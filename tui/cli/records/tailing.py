@@ -55,12 +55,12 @@ async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool,
     )
     try:
         await brokers.find_once()
-        async with _open_tail(brokers, spec) as (engine, records), progress.of(engine):
-            stdout_closed = asyncio.create_task(output.gone())  # also detected while no records arrive
+        async with _open_tail(brokers, spec) as (engine, records), progress.track(engine):
+            stdout_closed = asyncio.create_task(output.wait_closed())  # also detected while no records arrive
             stdout_closed.add_done_callback(lambda _: records.close())
             async for batch in records:
                 _set_topic_width(columns, engine)
-                with progress.out_of_the_way():
+                with progress.hidden():
                     await printer.print(batch)
             if stdout_closed.done() and engine.view.stopped is None and engine.state.error is None:
                 return Exit.DONE
@@ -69,7 +69,7 @@ async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool,
         if engine is not None:
             if is_search:
                 _set_topic_width(columns, engine)
-                await printer.print_rest(records)
+                await printer.print_remaining(records)
             records.dropped = engine.state.matched - printer.begun
             _print_summary(engine, StopReason.INTERRUPT, as_json=as_json)
         raise
@@ -174,7 +174,7 @@ class _RecordPrinter:
             await self._output.write_bytes(data)
         self._is_printing = False
 
-    async def print_rest(self, records: Handover) -> None:
+    async def print_remaining(self, records: Handover) -> None:
         """After an interrupt, print the matches that were waiting for slower topics.
 
         Nothing is printed if a batch was cut short, because the output would then have a gap.

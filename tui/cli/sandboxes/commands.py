@@ -187,7 +187,7 @@ def fault(asked: Asked, action: str, node: str) -> None:
     uses its broker name.
     """
     box = the_one_with(asked, node, say)
-    after = box.fault(Fault(action), node)
+    after = box.inject_fault(Fault(action), node)
     state = next(node_status.state for node_status in after.nodes if node_status.name == node)
     tell_change(f"{node} is {state}")
 

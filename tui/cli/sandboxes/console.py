@@ -78,7 +78,7 @@ def _print_cluster_status(status: SandboxStatus, wants_traffic: bool) -> int:
 
 def _run_console_process(status: SandboxStatus, wants_traffic: bool) -> int:
     """Run the console in a child process, with sample traffic if requested, and return its exit code."""
-    traffic = Traffic(status.bootstrap_servers, status.count_of_brokers)
+    traffic = Traffic(status.bootstrap_servers, status.broker_count)
     if wants_traffic:
         traffic.start()
     addresses = (

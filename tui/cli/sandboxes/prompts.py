@@ -30,7 +30,7 @@ def write_traffic(status: SandboxStatus) -> None:
     from ktui.adapters.sandbox.traffic import write_burst
 
     say("producing sample records")
-    count = write_burst(status.bootstrap_servers, status.count_of_brokers)
+    count = write_burst(status.bootstrap_servers, status.broker_count)
     say(f"produced {count} records. For continuous traffic, run `ktui sandbox` and keep its console open")
 
 

@@ -127,7 +127,7 @@ class _SchemaChangeCommand(ChangeCommand):
         from ktui.adapters.schemas.subjects import in_thread
         from ktui.tui.cli.changes.change_service import change_service
 
-        request = operation.asked(values)
+        request = operation.build_change(values)
         operation.check(request)
         change = await in_thread(lambda: operation.with_files(request))
         return await change_service(target, change, confirmed=given.get(CONFIRMED))

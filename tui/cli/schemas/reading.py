@@ -68,7 +68,7 @@ async def _fetch_subjects(
     """
     general_rule = None
     with contextlib.suppress(RegistryDeclined):  # Subject levels may be readable even if this is not.
-        general_rule = await in_thread(registry.general_rule)
+        general_rule = await in_thread(registry.global_compatibility)
     semaphore = asyncio.Semaphore(AT_ONCE)
 
     async def fetch_subject(name: str) -> SchemaSubject | AdapterError:
@@ -133,7 +133,7 @@ async def show(registry: SubjectRegistry, subject: str, number: int | None, *, a
 
 def schema_lines(version: Version, *, is_coloured: bool) -> Iterator[str]:
     """Yield the lines of a formatted schema, with optional syntax highlighting except for Protobuf."""
-    for text in version.laid_out.splitlines():
+    for text in version.formatted_text.splitlines():
         if is_coloured and version.kind != PROTOBUF:
             yield "".join(toned(run.text, run.tone, is_coloured=True) for run in coloured(text))
         else:
@@ -143,14 +143,20 @@ def schema_lines(version: Version, *, is_coloured: bool) -> Iterator[str]:
 async def _fetch_referrers(registry: SubjectRegistry, version: Version) -> tuple[SubjectVersion, ...] | None:
     """Return the subject versions that reference this version, or None if the request fails."""
     try:
-        return await in_thread(partial(registry.referring, SubjectVersion(version.subject, version.number)))
+        return await in_thread(
+            partial(registry.referenced_by, SubjectVersion(version.subject, version.number))
+        )
     except AdapterError:
         return None
 
 
 async def show_rule(registry: SubjectRegistry, subject: str | None) -> int:
     """Print a subject's compatibility level, or the global level if `subject` is None, and return the exit code."""
-    level = await in_thread(registry.general_rule if subject is None else partial(registry.rule, subject))
+    level = await in_thread(
+        registry.global_compatibility
+        if subject is None
+        else partial(registry.effective_compatibility, subject)
+    )
     print_lines((safe(level),))
     return Exit.DONE
 
@@ -163,7 +169,7 @@ async def diff(
     By default, the two latest versions are compared. Raises ConfigError if there is only one.
     """
     if old is None:
-        numbers = await in_thread(partial(registry.numbers, subject))
+        numbers = await in_thread(partial(registry.version_numbers, subject))
         if len(numbers) < 2:
             raise ConfigError(f"cannot compare versions: {subject} has only one version")
         old, new = numbers[-2:]

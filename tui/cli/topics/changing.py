@@ -32,7 +32,7 @@ async def delete_topics(target: ConnectionConfig, names: Sequence[str], confirme
     unique_names = list(dict.fromkeys(names))
     _check_confirmed(unique_names, confirmed)
     async with open_cluster(target, for_change=True) as cluster:
-        await cluster.reached()
+        await cluster.wait_until_reachable()
         operator = cluster.operator
         plans = [await operator.plan(DeleteTopic(name)) for name in unique_names]
         typed = {plan.name: await _get_confirmation(plan, confirmed) for plan in plans}

@@ -105,6 +105,6 @@ def _target_from_options(given: dict[str, Any], connect: str | None) -> Chosen:
     sys.stdin = io.StringIO()  # Nobody is present to enter a password.
     target = require_address(with_connect(target_of(given), connect))
     if target.via is not None:
-        target.via.ask_nobody()
+        target.via.disable_prompts()
     profile = None if target.name is None else read_config().profile(target.name)
     return Chosen(target.name or address_of(target), lambda: target, profile)

@@ -122,7 +122,7 @@ def _retry_authentication(watchers: Sequence[Watcher]) -> None:
     """Make every watcher retry authentication and reload its alert receivers. This handles SIGUSR1."""
     say(None, "retrying authentication")
     for watcher in watchers:
-        watcher.sight.wish()
+        watcher.sight.retry_now()
         watcher.dispatch.reload()
 
 

@@ -29,8 +29,8 @@ def record_of(values: Values, encoders: TopicEncoders | None = None) -> NewRecor
     key = values["key"].encode("utf-8", "surrogateescape") or None
     value = None if values["kind"] == TOMBSTONE else values["value"].encode("utf-8", "surrogateescape")
     if encoders is not None:
-        key = encoders.key_of_text(key)
-        value = None if value is None else encoders.value_of_line(value)
+        key = encoders.encode_key(key)
+        value = None if value is None else encoders.encode_value(value)
     headers = tuple(_parse_headers(values["headers"]))
     return NewRecord(value, key, headers, int(partition) if partition else None, number=0)
 

@@ -53,7 +53,7 @@ class AccessView(TableView, Generic[T]):
     def update_view(self) -> None:
         """Fetch the entries again if they are due, and refresh the view."""
         if self.is_shown:
-            self.reader.keep_fresh()
+            self.reader.refresh_if_due()
         super().update_view()
 
     def title(self) -> Line:

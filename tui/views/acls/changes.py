@@ -17,7 +17,7 @@ async def add_rule(app: DialogHost, chosen: Selection) -> None:
 
 async def delete_rule(app: DialogHost, chosen: Selection) -> None:
     """Open the dialog that deletes the selected ACL, or show an error if no ACL is selected."""
-    selected = chosen.one(RuleHere)
+    selected = chosen.resource_as(RuleHere)
     if selected is None:
         app.refuse("No ACL is selected.")
         return

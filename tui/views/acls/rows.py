@@ -155,7 +155,7 @@ def why_lines(
 
 def sentence(verdict: AccessVerdict) -> str:
     """Return the explanation of an access decision, sanitised for the terminal."""
-    return safe(verdict.sentence)
+    return safe(verdict.explanation)
 
 
 def absence(error: Exception | None, *, no_authorizer: bool, what: str) -> str:

@@ -39,18 +39,18 @@ class AclsView(AccessView[AclEntry]):
     def rows(self, values: tuple[AclEntry, ...]) -> list[Row]:
         return acl_rows.acl_rows(values, self.name_filter.matches, self.sort[0])
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the topic that the selected ACL names literally, or None for any other ACL."""
         key = self.table.cursor_key
         is_topic = isinstance(key, AclEntry) and key.kind == "Topic" and key.pattern == "literal"
         return key.name if is_topic and isinstance(key, AclEntry) and key.name != "*" else None
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the table commands, plus those that create ACLs and delete the selected ACL."""
         row_commands = {"delete", "delete-rule"} if self.table.cursor_key is not None else set()
-        return super().offers() | {"add-rule", "make-rule"} | row_commands
+        return super().offered_commands() | {"add-rule", "make-rule"} | row_commands
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the ACL under the cursor as the selection."""
         key = self.table.cursor_key
         return Selection(thing=RuleHere(key) if isinstance(key, AclEntry) else None)

@@ -71,7 +71,7 @@ class BrokerDetails:
                 return (*header, *largest)
         if not partitions.count:
             return header
-        states = BrokerStates.in_snapshot(snapshot)
+        states = BrokerStates.from_snapshot(snapshot)
         is_truncated = is_unhealthy and partitions.count >= MOST
         return (
             *header,

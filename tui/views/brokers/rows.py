@@ -116,7 +116,7 @@ def rows(
 
     The rows follow the broker IDs in `order` if it is given, and `sort` otherwise.
     """
-    leaders = _LeaderTotals.of(snapshot)
+    leaders = _LeaderTotals.from_snapshot(snapshot)
     by_id = {broker.id: broker for broker in snapshot.brokers}
     ids = sorted_ids(snapshot, sort, look) if order is None else order
     return [_broker_row(snapshot, by_id[broker_id], times, now, leaders, look) for broker_id in ids]
@@ -164,7 +164,7 @@ class _LeaderTotals:
     brokers: int
 
     @staticmethod
-    def of(snapshot: ClusterSnapshot) -> _LeaderTotals:
+    def from_snapshot(snapshot: ClusterSnapshot) -> _LeaderTotals:
         up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
         return _LeaderTotals(sum(snapshot.shares[id].leaders for id in up if id in snapshot.shares), len(up))
 

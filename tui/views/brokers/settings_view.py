@@ -57,16 +57,16 @@ class BrokerSettingsView(TableView):
     def content(self) -> Sequence[Widget]:
         return (self.table, self._directories)
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Show the configs of the location's broker and reload them."""
         if isinstance(place.subject, int) and place.subject != self._broker:
             self._broker, self._reader.error = place.subject, None
-        self._reader.make_stale()
-        super().show_place(place)
+        self._reader.invalidate()
+        super().show_location(place)
 
     def update_view(self) -> None:
         """Reload the configs if they are due, and refresh the log directory lines and the table."""
-        self._reader.keep_fresh()
+        self._reader.refresh_if_due()
         lines = broker_settings.directory_lines(self.state.snapshot, self._broker)
         self._directories.display = bool(lines)
         self._directories.show(lines)
@@ -112,12 +112,12 @@ class BrokerSettingsView(TableView):
         if self._configs is None:
             error = self._reader.error
             return "Loading…" if error is None else f"Cannot read the configs: {safe(str(error))}."
-        return self.name_filter.nothing_text
+        return self.name_filter.no_match_message
 
-    def offers(self) -> frozenset[str]:
-        return super().offers() | {"edit-config"}
+    def offered_commands(self) -> frozenset[str]:
+        return super().offered_commands() | {"edit-config"}
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the broker and the config under the cursor as the selection."""
         key = self.table.cursor_key
         return Selection(

@@ -74,10 +74,10 @@ class BrokersView(DetailedTableView):
         """The brokers that were not up or had a full disk when the screen was last opened."""
         self._should_select_unhealthy = False
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Show the list, and select a broker that has gone down or filled its disk since the last visit."""
         self._should_select_unhealthy = True
-        super().show_place(place)
+        super().show_location(place)
 
     def content(self) -> Sequence[Widget]:
         return (self.table, self.detail_panel, self._controllers)
@@ -96,7 +96,7 @@ class BrokersView(DetailedTableView):
         """Build a row for each broker in the current sort order."""
         yield from ()
         state, snapshot = self.state, self.state.snapshot
-        renderer = state.rate_look(self.spark_width, lambda: [broker.id for broker in snapshot.brokers])
+        renderer = state.rate_renderer(self.spark_width, lambda: [broker.id for broker in snapshot.brokers])
         order = self._stable_order(renderer)
         return TupleModel(
             brokers.rows(snapshot, state.times, state.now(), self.sort, look=renderer, order=order)
@@ -153,9 +153,9 @@ class BrokersView(DetailedTableView):
     def empty_text(self, model: RowModel) -> str:
         return "No brokers found yet."
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the table commands and leader election, plus the commands for the selected broker."""
-        offered = super().offers() | {"elect"}
+        offered = super().offered_commands() | {"elect"}
         if isinstance(self.table.cursor_key, int):
             offered |= {"open", "describe", "edit-config", "move"}
         return offered
@@ -168,12 +168,12 @@ class BrokersView(DetailedTableView):
         else:
             super().run_command(name)
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the broker under the cursor as the selection."""
         key = self.table.cursor_key
         return Selection(thing=BrokerHere(key) if isinstance(key, int) else None)
 
-    def history_here(self) -> Place | None:
+    def history_location(self) -> Place | None:
         """Return the location of the selected broker's events, or None if no broker is selected."""
         key = self.table.cursor_key
         return Place(ScreenName.EVENTS, key) if isinstance(key, int) else None

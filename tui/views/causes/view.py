@@ -90,22 +90,22 @@ class CausesView(DetailedTableView):
             state, self, self._handle_result, self._inspect_group, period_s=PERIOD_S
         )
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Show the diagnosis for the location's group, discarding a result that is out of date."""
         if str(place.subject) != self._group:
             self._group, self._inspection, self._reader.error = str(place.subject), None, None
             self._unknown_since = self.state.now()
-            self._reader.make_stale()
+            self._reader.invalidate()
         if self.state.monotonic() - self._received_at > OLD_S:
             self._reader.value = None
-        super().show_place(place)
+        super().show_location(place)
 
     async def _inspect_group(self, cluster: Cluster) -> Judged:
         """Poll the group once and diagnose its lag in a worker thread."""
         if self._inspection is None or self._inspection.group != self._group:
             snapshot = cluster.pictures.snapshot
             self._inspection = Inspection(cluster.pool, snapshot, self._group, timeout_s=ANSWER_S)
-        facts = await self._inspection.look()
+        facts = await self._inspection.poll()
         return await asyncio.to_thread(self._diagnose, facts, self.state.groups.details.get(facts.name))
 
     def _diagnose(self, facts: GroupFacts, detail: GroupDetail | None) -> Judged:
@@ -132,7 +132,7 @@ class CausesView(DetailedTableView):
     def update_view(self) -> None:
         """Inspect the group again if that is due, and refresh the view."""
         if self.is_shown:
-            self._reader.keep_fresh()
+            self._reader.refresh_if_due()
         super().update_view()
 
     @property
@@ -218,18 +218,18 @@ class CausesView(DetailedTableView):
             )
         return (so_far if self._diagnosis.is_unsettled else all_is_well)(self._diagnosis.facts)
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         row_commands = {"open"} if self.table.cursor_key is not None else set()
-        return super().offers() | {"reset-offsets"} | row_commands
+        return super().offered_commands() | {"reset-offsets"} | row_commands
 
-    def first_keys(self) -> Mapping[str, str]:
+    def priority_keys(self) -> Mapping[str, str]:
         """Return the priority keys, labelling the offset reset "skip record" if the group is stuck on a record."""
-        group = self.chosen().one(GroupHere)
+        group = self.current_selection().resource_as(GroupHere)
         return (
             {**self.KEYS, "reset-offsets": "skip record"} if group is not None and group.record else self.KEYS
         )
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the group as the selection, with the topic, partition and stuck record of the current finding."""
         finding = self._stuck_before_stop or self._selected_finding
         if finding is None or finding.topic is None:
@@ -239,15 +239,15 @@ class CausesView(DetailedTableView):
         group = GroupHere(self._group, _describe_record(finding) if is_stuck else "")
         return Selection((finding.topic,), partitions, thing=group)
 
-    def history_here(self) -> Place | None:
+    def history_location(self) -> Place | None:
         """Return the location of the group's history."""
         return Place(ScreenName.GROUP_HISTORY, self._group)
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the topic of the selected finding, if it has one."""
         return None if self._selected_finding is None else self._selected_finding.topic
 
-    def leads(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Place | None:
         """Return the location of the selected finding's record for `tail-here`, or None in any other case."""
         location = (
             None if self._selected_finding is None else rows.leads_to(self._selected_finding, self._group)

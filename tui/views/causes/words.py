@@ -53,7 +53,7 @@ def without_masked_keys(findings: Iterable[Finding], masks: Masks) -> tuple[Find
     """Return the findings, removing the record key from those whose topic has a mask rule for keys."""
     return tuple(
         replace(finding, key=None)
-        if finding.topic is not None and masks.rules_of(finding.topic, RecordPart.KEY)
+        if finding.topic is not None and masks.rules_for(finding.topic, RecordPart.KEY)
         else finding
         for finding in findings
     )
@@ -308,7 +308,7 @@ def all_is_well(facts: GroupFacts) -> str:
     if paused := next((part for part in facts.parts if has_paused(part, facts.now)), None):
         where, for_s = (
             f"{safe(paused.topic)}-{paused.index}",
-            facts.now - (paused.stands_since(facts.now) or 0.0),
+            facts.now - (paused.stalled_since(facts.now) or 0.0),
         )
         return f"The cause is still unknown. The offset of {where} has not moved for {age(for_s)}, and {backlog}."
     if lag:

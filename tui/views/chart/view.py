@@ -63,9 +63,9 @@ class ChartView(View):
     def focus_content(self) -> None:
         self._chart.focus()
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         self._subject = place.subject
-        super().show_place(place)
+        super().show_location(place)
 
     def update_view(self) -> None:
         """Redraw the chart, immediately if the user has changed its subject, measure or time range."""
@@ -105,7 +105,7 @@ class ChartView(View):
             runs.append(Run(text, Tone.ACCENT if is_active else Tone.MUTED))
         return (tuple(runs),)
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         return frozenset({"next-tab", "shorter", "longer", "export", "copy"})
 
     def run_command(self, name: str) -> None:
@@ -126,19 +126,19 @@ class ChartView(View):
         stem = f"{chart.file_stem(self._subject, self.state.now())}-{variant}"
         return write_new(stem, {"txt": [self._chart.export_text()], "svg": [self._chart.export_svg()]})
 
-    def looked_at(self) -> Collection[str]:
+    def visible_topics(self) -> Collection[str]:
         """Return the topics in the chart."""
         return chart.names_of(self._subject)
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the first topic in the chart, or None if the chart has no topics."""
         names = chart.names_of(self._subject)
         return names[0] if names else None
 
-    def leads(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Place | None:
         """Return this chart's own location for the `chart` command, or None for other commands."""
         return Place(ScreenName.CHART, self._subject) if command == "chart" else None
 
-    def copied_text(self) -> str | None:
+    def clipboard_text(self) -> str | None:
         """Return the chart as plain text."""
         return self._chart.export_text()

@@ -52,7 +52,7 @@ NONE_HERE: Final = "No connector is selected."
 
 def _selected_connector(chosen: Selection) -> ConnectorHere:
     """Return the selected connector. Raises ConfigError if no connector is selected."""
-    selected = chosen.one(ConnectorHere)
+    selected = chosen.resource_as(ConnectorHere)
     if selected is None:
         raise ConfigError(NONE_HERE)
     return selected
@@ -71,8 +71,8 @@ def _immediate_command(create_change: Kind, progress_label: str) -> Open:
             )
             return await cluster.operator.apply(plan)
 
-        app.opens_no_more()
-        with app.saying(f"{progress_label} {selected.name}…"):
+        app.release_keys()
+        with app.progress_notification(f"{progress_label} {selected.name}…"):
             outcome = await on_feed(app.state.feed, plan_and_apply)
         notify = app.say if outcome.is_done else partial(app.refuse, was_made=True)
         notify(safe(" ".join((outcome.sentence, *outcome.notes))))
@@ -124,12 +124,12 @@ async def edit(app: DialogHost, chosen: Selection) -> None:
 
 async def create(app: DialogHost, chosen: Selection) -> None:
     """Open a form for creating a connector, then show the plan for confirmation."""
-    selected = chosen.one(ConnectorHere)
+    selected = chosen.resource_as(ConnectorHere)
 
     async def fetch_classes(cluster: Cluster) -> tuple[Worker, tuple[str, ...]]:
         """Return the Connect worker and the connector classes that it provides."""
         worker = worker_at(cluster.target, None if selected is None else selected.connect)
-        return worker, await worker.kinds()
+        return worker, await worker.plugin_classes()
 
     worker, classes = await on_feed(app.state.feed, fetch_classes)
 

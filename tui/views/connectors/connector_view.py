@@ -106,9 +106,9 @@ class ConnectorView(TabbedView):
         connector = self._connector
         return None if connector is None else self.state.groups.details.get(connector.group or "")
 
-    def begin(self, subject: str) -> None:
+    def set_subject(self, subject: str) -> None:
         """Switch to another connector, and create readers for the tabs that query the Connect worker."""
-        super().begin(subject)
+        super().set_subject(subject)
         self._readers = {
             tab: FreshReader(
                 self.state,
@@ -144,7 +144,7 @@ class ConnectorView(TabbedView):
         connector = self._connector
         self.show_facts(() if connector is None else tuple(page_rows.facts(connector, self.state.groups)))
         if self.tab in self._readers and connector is not None and not self._shows_group_offsets:
-            self._readers[self.tab].keep_fresh()
+            self._readers[self.tab].refresh_if_due()
         self._show_rows()
         super().update_view()
 
@@ -164,7 +164,7 @@ class ConnectorView(TabbedView):
             )
         table.show(TupleModel([] if connector is None else self._active_tab_rows(connector)))
         is_sink = connector is not None and connector.group is not None and self.state.player is None
-        has_record = is_sink and self.tab == ConnectorTab.TASKS and "open" in self.offers()
+        has_record = is_sink and self.tab == ConnectorTab.TASKS and "open" in self.offered_commands()
         self.show_tabs((Run("enter: show failing record", Tone.MUTED),) if has_record else ())
 
     def _active_tab_rows(self, connector: Connector) -> list[Row]:
@@ -175,7 +175,7 @@ class ConnectorView(TabbedView):
             case ConnectorTab.TASKS:
                 return page_rows.task_rows(connector, state.times, state.now(), matches)
             case ConnectorTab.TRACE:
-                return page_rows.trace_rows(connector, self.room - _TRACE_MARGIN, matches)
+                return page_rows.trace_rows(connector, self.available_width - _TRACE_MARGIN, matches)
             case ConnectorTab.TOPICS:
                 return page_rows.topic_rows(connector, response or (), state.snapshot.topics, matches)
             case ConnectorTab.OFFSETS if self._shows_group_offsets:
@@ -195,7 +195,7 @@ class ConnectorView(TabbedView):
                 return unknown_text(snapshot)
             return f"Connector {safe(self.subject)} does not exist."
         if not self.name_filter.is_empty:
-            return self.name_filter.nothing_text
+            return self.name_filter.no_match_message
         if self.tab == ConnectorTab.TRACE:
             return "No failures."
         if self._shows_group_offsets:
@@ -232,7 +232,7 @@ class ConnectorView(TabbedView):
             return NOTHING
         return Wanted(has_list=True, groups=frozenset({connector.group}))
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the tab and connector commands, or no commands if the connector is unknown."""
         connector = self._connector
         if connector is None:
@@ -242,7 +242,7 @@ class ConnectorView(TabbedView):
             offered.add("open")
         return frozenset(offered)
 
-    def first_keys(self) -> Mapping[str, str]:
+    def priority_keys(self) -> Mapping[str, str]:
         """Return the priority keys, which include restart only if something has failed."""
         return keys_on(self._connector, self.KEYS)
 
@@ -250,7 +250,7 @@ class ConnectorView(TabbedView):
         """Return whether the selected row has a stack trace or a topic to open."""
         if self.tab == ConnectorTab.TASKS:
             return self._selected_trace(connector) is not None
-        return self.topic_here() is not None
+        return self.current_topic() is not None
 
     def _selected_trace(self, connector: Connector) -> str | None:
         """Return the stack trace of the task or connector under the cursor, or None if it has none."""
@@ -259,7 +259,7 @@ class ConnectorView(TabbedView):
             return connector.trace
         return next((task.trace for task in connector.tasks if task.id == key), None)
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the connector being shown as the selection."""
         connector = self._connector
         return (
@@ -268,7 +268,7 @@ class ConnectorView(TabbedView):
             else Selection(thing=ConnectorHere(connector.name, connector.connect))
         )
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the topic under the cursor, or else the connector's topic if it has exactly one."""
         connector, key = self._connector, self.table.cursor_key
         if connector is None:
@@ -279,12 +279,12 @@ class ConnectorView(TabbedView):
             return str(key[0])
         return connector.only_topic
 
-    def copied_text(self) -> str | None:
+    def clipboard_text(self) -> str | None:
         """Return the full stack traces on the trace tab, or the selected row on any other tab."""
         connector = self._connector
         if self.tab == ConnectorTab.TRACE and connector is not None and self.table.cursor_key is not None:
             return "\n".join(trace for _, trace in failures(connector) if trace)
-        return super().copied_text()
+        return super().clipboard_text()
 
     # Navigation
 
@@ -309,7 +309,7 @@ class ConnectorView(TabbedView):
                 )
         elif (
             self.tab in (ConnectorTab.TOPICS, ConnectorTab.OFFSETS)
-            and (topic := self.topic_here()) is not None
+            and (topic := self.current_topic()) is not None
         ):
             self.post_message(Go(Place(ScreenName.TOPIC, topic)))
 

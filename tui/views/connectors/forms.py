@@ -68,7 +68,7 @@ class EditConnectorForm(ConnectorForm):
     """A form with a field for each of a connector's current configs, and a field for additional configs."""
 
     def __init__(self, connector: str, now: Configuration, attempt: Try) -> None:
-        shown = now.shown()
+        shown = now.masked()
         names = sorted(shown, key=lambda name: (name != CLASS, name))
         super().__init__(
             f"Configuration of {safe(connector)}",
@@ -107,7 +107,7 @@ def values_of(typed: Typed, now: Configuration | None = None) -> Values:
 
     Raises ConfigError if the free-form field cannot be parsed.
     """
-    shown = {} if now is None else now.shown()
+    shown = {} if now is None else now.masked()
     edited = {
         name: text.strip()
         for name, text in typed.items()

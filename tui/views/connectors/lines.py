@@ -70,7 +70,7 @@ def detail_lines(connector: Connector, moment: Callable[[float], str]) -> Iterat
 def trace_lines(connector: Connector) -> Iterator[Line]:
     """Yield one Java stack trace for each distinct failure cause of a connector."""
     for instances, trace in failures(connector):
-        if trace and trace != connector.loss:
+        if trace and trace != connector.lost_worker_message:
             yield ()
             yield (Run(f"Stack trace of {instances}", Tone.TITLE),)
             yield from ((Run(f"  {safe(line.strip())}", Tone.MUTED),) for line in trace.splitlines())
@@ -93,7 +93,7 @@ def failures(connector: Connector) -> Sequence[tuple[str, str | None]]:
     for task in connector.failed:
         by_cause.setdefault(cause_of(task.trace), (task.trace, []))[1].append(task.id)
     own = [("the connector", connector.trace)] if connector.state == FAILED else []
-    lost = [] if connector.loss is None else [("the connector", connector.loss)]
+    lost = [] if connector.lost_worker_message is None else [("the connector", connector.lost_worker_message)]
     return [*own, *((tasks_text(task_ids), trace) for trace, task_ids in by_cause.values()), *lost]
 
 

@@ -93,7 +93,7 @@ def trace_rows(connector: Connector, width: int, matches: Matches) -> list[Row]:
     """Return rows with the Java stack trace of each failure cause, filtered by line and wrapped to `width`."""
     lines: list[Line] = []
     for instances, trace in failures(connector):
-        if trace is not None and trace == connector.loss:
+        if trace is not None and trace == connector.lost_worker_message:
             continue
         lines.append((Run(instances, Tone.TITLE),))
         trace_lines = (safe(line.strip()) for line in (trace or NO_CAUSE).splitlines())
@@ -141,7 +141,7 @@ def setting_rows(config: Mapping[str, str | Secret], matches: Matches) -> list[R
 def offset_rows(offsets: Sequence[SourceOffset], matches: Matches) -> list[Row]:
     """Return a row for each source partition that matches, with its offset."""
     return [
-        Row(index, (Run(safe(offset.where)), Run(safe(offset.told))))
+        Row(index, (Run(safe(offset.partition_text)), Run(safe(offset.offset_text))))
         for index, offset in enumerate(offsets)
-        if matches(offset.where)
+        if matches(offset.partition_text)
     ]

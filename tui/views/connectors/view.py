@@ -37,7 +37,7 @@ ON_CONNECTOR: Final = frozenset({
 
 def unknown_text(view: ConnectorsView) -> str:
     """Explain why the connector list is unavailable. The hint about configuration fits into 80 cells."""
-    if not view.is_asked:
+    if not view.is_configured:
         return "Pass --kafka-connect http://HOST:8083, or set kafka_connect in the profile."
     return safe(view.reason or "Loading connectors…")
 
@@ -84,15 +84,15 @@ class ConnectorListView(DetailedTableView):
         super().__init__(state)
         self._topic: str | None = None
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Show all connectors, or only those that use the topic named by the location."""
         self._topic = None if place.subject is None else str(place.subject)
-        super().show_place(place)
+        super().show_location(place)
 
     def _matches_filters(self, connector: Connector) -> bool:
         """Return whether a connector matches the name filter and uses the view's topic, if one is set."""
         return self.name_filter.matches(connector.name) and (
-            self._topic is None or connector.has(self._topic)
+            self._topic is None or connector.uses_topic(self._topic)
         )
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
@@ -146,26 +146,30 @@ class ConnectorListView(DetailedTableView):
         """Return the connector under the cursor, or None if there is none."""
         return self.state.connectors.by_name.get(str(self.table.cursor_key))
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the table commands, plus those that create a connector, open schemas or act on the selected
         connector.
         """
         connector = self._selected_connector()
         create = {"create-connector"} if self.state.connectors.connectors is not None else set()
         offered = (
-            super().offers() | create | ({"schema-here"} if self.state.settings.schema_registry else set())
+            super().offered_commands()
+            | create
+            | ({"schema-here"} if self.state.settings.schema_registry else set())
         )
         return offered if connector is None else offered | ON_CONNECTOR | {"open"}
 
-    def first_keys(self) -> Mapping[str, str]:
+    def priority_keys(self) -> Mapping[str, str]:
         """Return the priority keys, which include restart only if the selected connector has a failure."""
         return keys_on(self._selected_connector(), self.KEYS)
 
-    def leads(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Place | None:
         """Return the list of all schemas for `schema-here`, and the default for other commands."""
-        return Place(ScreenName.SCHEMAS) if command == "schema-here" else super().leads(command)
+        return (
+            Place(ScreenName.SCHEMAS) if command == "schema-here" else super().location_for_command(command)
+        )
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the connector under the cursor as the selection."""
         connector = self._selected_connector()
         return (
@@ -174,7 +178,7 @@ class ConnectorListView(DetailedTableView):
             else Selection(thing=ConnectorHere(connector.name, connector.connect))
         )
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the selected connector's topic if it has exactly one, or else None."""
         connector = self._selected_connector()
         return None if connector is None else connector.only_topic

@@ -16,6 +16,7 @@ from ktui.adapters.dead_letters.topic_log import Brokers, TopicLog
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.json_text import is_json, laid_out
 from ktui.adapters.records.record import Headers, Record
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
@@ -49,16 +50,17 @@ async def read_pair(brokers: Brokers, topic: str, letter_id: LetterId) -> Pair |
     Raises AdapterError if the dead-letter topic cannot be read.
     """
     partition, offset, _ = letter_id
-    block = await (await TopicLog.of(brokers, topic)).block(partition, range(offset, offset + 1))
+    block = await (await TopicLog.open(brokers, topic)).read_block(partition, range(offset, offset + 1))
     if not block.records:
         return None
     letter = letter_of(block.records[0])
     try:
-        return Pair(letter, await Originals(brokers).of(letter))
+        return Pair(letter, await Originals(brokers).fetch(letter))
     except AdapterError as error:
         return Pair(letter, f"the original record could not be read ({error})")
 
 
+@method_aliases(of="decode")
 @frozen
 class LetterTexts:
     """A decoder for the keys and values of dead letters.
@@ -72,11 +74,11 @@ class LetterTexts:
     topic: str
     """The name of the dead-letter topic."""
 
-    def of(self, data: bytes | None, origin: str | None, part: RecordPart, headers: Headers = ()) -> str:
+    def decode(self, data: bytes | None, origin: str | None, part: RecordPart, headers: Headers = ()) -> str:
         """Return a key or value as masked, truncated text. `origin` is the source topic, if it is known."""
-        limit = None if self.masks.rules_of(self.topic, part) else _MAX_TEXT_LENGTH
+        limit = None if self.masks.rules_for(self.topic, part) else _MAX_TEXT_LENGTH
         decoded = self.decoder.read(data, origin or self.topic, part, limit, headers)
-        return self.masks.applied(decoded, self.topic, part).text[:_MAX_TEXT_LENGTH]
+        return self.masks.apply(decoded, self.topic, part).text[:_MAX_TEXT_LENGTH]
 
 
 def pair_lines(pair: Pair, texts: LetterTexts, times: Times, width: int, height: int) -> Sequence[Line]:
@@ -153,13 +155,13 @@ def _record_lines(
     record: Record, origin: str | None, decoder: LetterTexts, times: Times, width: int, height: int
 ) -> list[Line]:
     """Format a record's key, timestamp, headers and value within the given size. JSON is indented if it fits."""
-    key = decoder.of(record.key, origin, RecordPart.KEY, record.headers)
+    key = decoder.decode(record.key, origin, RecordPart.KEY, record.headers)
     timestamp = "unknown" if known_time(record.timestamp) is None else times.full(record.timestamp / 1000)
     metadata: list[Line] = [(_muted("key  "), Run(safe(key))), (_muted("time "), Run(timestamp))]
     for name, content in own_headers(record.headers)[:_MAX_HEADERS]:
         shown = "null" if content is None else content[:width].decode("utf-8", "backslashreplace")
         metadata.append((_muted(f"{safe(name)} "), Run(safe(shown))))
-    text = decoder.of(record.value, origin, RecordPart.VALUE, record.headers)
+    text = decoder.decode(record.value, origin, RecordPart.VALUE, record.headers)
     if not is_json(text):
         value = list(wrap_line((Run(safe(" ".join(text.split()))),), width))
     elif len(parts := laid_out(text)) + len(metadata) <= height:

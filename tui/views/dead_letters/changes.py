@@ -28,10 +28,10 @@ class SendBackDialog(ChangeDialog):
         self._stop = change.tally.stop
         self._keep_open = False
 
-    def confirmed(self) -> None:
+    def handle_confirmation(self) -> None:
         """Relabel the cancel button as Stop and start sending."""
         self._cancel.set_label("Stop")
-        super().confirmed()
+        super().handle_confirmation()
 
     def action_leave(self) -> None:
         """Stop sending and close the dialog."""
@@ -44,7 +44,7 @@ async def send_back(app: DialogHost, chosen: Selection) -> None:
 
     If the plan is rejected, the form reopens with the values that the user entered.
     """
-    selected = chosen.one(LettersHere)
+    selected = chosen.resource_as(LettersHere)
     if selected is None:
         app.refuse(f"No dead letter is selected. Press {app.state.key('dlq')} to list dead letters.")
         return
@@ -65,7 +65,7 @@ async def send_back(app: DialogHost, chosen: Selection) -> None:
             return
         dialog = SendBackDialog(
             app.state,
-            operation.asked(
+            operation.build_change(
                 {**fixed_values, **values_typed(operation, form_values, now, known=fixed_values)}
             ),
         )

@@ -38,10 +38,10 @@ class DeadLetterTopics(TopicsView):
             (is_worth_a_look(topic.name) or topic.name in connector_topics) and matches(topic.name)
         )
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Show the list, and select its topics again in case the connectors have changed."""
         self._selector_key = None  # More connectors may have been loaded since the last visit.
-        super().show_place(place)
+        super().show_location(place)
 
     def title(self) -> Line:
         if not self.state.snapshot.is_loaded:
@@ -54,9 +54,9 @@ class DeadLetterTopics(TopicsView):
             return "No topic is named like a dead-letter topic. Use :dlq TOPIC to open any topic."
         return super().empty_text(model)
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return only the topic list's commands for opening, filtering, sorting and copying."""
-        return super().offers() & {"open", "filter", "sort", "reverse", "copy"}
+        return super().offered_commands() & {"open", "filter", "sort", "reverse", "copy"}
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

@@ -88,19 +88,19 @@ class DeadLettersView(DetailedTableView):
         )  # A schema that arrives later is used on the next tick.
         self._masks = Masks(state.settings.mask_rules)
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Show the causes for the location's topic, or the dead letters of the cause named by its `aspect`."""
         topic = str(place.subject)
         is_new = topic != self._topic
         if is_new:
             self._counter, self._is_confirmed = CauseCounter(topic), False
             self._cause_reader.value = self._cause_reader.error = None
-            self._cause_reader.make_stale()
+            self._cause_reader.invalidate()
         if is_new or place.aspect != self._cause_id:
             self._previous_cause_id, self._cause_id = None if is_new else self._cause_id, place.aspect
             self.name_filter = NameFilter()
             self.table.show(EMPTY_MODEL)
-        super().show_place(place)
+        super().show_location(place)
 
     # Reading
 
@@ -141,14 +141,14 @@ class DeadLettersView(DetailedTableView):
         causes = self._loaded_causes
         self._is_confirmed = causes is not None
         if causes is not None and causes.unread and self._cause_reader.error is None:
-            self._cause_reader.make_stale()
+            self._cause_reader.invalidate()
         if self.is_shown:
             self.update_view()
 
     def update_view(self) -> None:
         """Continue counting causes if that is due, and refresh the view."""
         if self.is_shown:
-            self._cause_reader.keep_fresh()
+            self._cause_reader.refresh_if_due()
         super().update_view()
 
     # Selection
@@ -186,7 +186,7 @@ class DeadLettersView(DetailedTableView):
                 key = (
                     ""
                     if letter.key is None
-                    else decoder.of(letter.key, cause.cause.topic, RecordPart.KEY, letter.origin_headers)
+                    else decoder.decode(letter.key, cause.cause.topic, RecordPart.KEY, letter.origin_headers)
                 )
                 if matches(key):
                     table_rows.append(rows.letter_row(letter, key, causes.sent, times, now, causes.sent_to))
@@ -212,8 +212,8 @@ class DeadLettersView(DetailedTableView):
             return ()
         if self._requested_letter != (self._topic, letter.id):
             self._requested_letter, self._pair_reader.error = (self._topic, letter.id), None
-            self._pair_reader.make_stale()
-        self._pair_reader.keep_fresh()
+            self._pair_reader.invalidate()
+        self._pair_reader.refresh_if_due()
         loaded_key, pair = self._pair_reader.value or (None, None)
         if loaded_key != self._requested_letter:
             error = self._pair_reader.error
@@ -248,7 +248,7 @@ class DeadLettersView(DetailedTableView):
         if self._loaded_causes is None:
             return f"The newest records in {safe(self._topic)} are not dead letters: they have no failure headers."
         if not self.name_filter.is_empty:
-            return self.name_filter.nothing_text
+            return self.name_filter.no_match_message
         return "No dead letters." if self._loaded_causes.is_complete else "No dead letters were read."
 
     def faults(self) -> Sequence[Fault]:
@@ -260,22 +260,22 @@ class DeadLettersView(DetailedTableView):
 
     # Commands
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the table commands except history, plus open and send back if a dead letter is selected."""
-        offered = super().offers() - {"history"}
+        offered = super().offered_commands() - {"history"}
         return offered if self._selected_letter() is None else offered | {"open", "send-back"}
 
-    def leads(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Place | None:
         """Return the location of the selected dead letter's record for `tail-here`, or None in any other case."""
         letter = None if self._cause_id is None else self._selected_letter()
         if letter is None or command != "tail-here":
             return None
         return Place(ScreenName.TAIL, self._topic, f"partition={letter.id[0]}", start=f"+{letter.id[1]}")
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         return self._topic
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the selected cause or dead letter as the selection.
 
         If the headers name no source topic, the connector's only topic is suggested as the target.
@@ -296,6 +296,6 @@ class DeadLettersView(DetailedTableView):
             Go(
                 Place(SCREEN, self._topic, str(event.key))
                 if self._cause_id is None
-                else self.leads("tail-here") or Place(ScreenName.TAIL, self._topic)
+                else self.location_for_command("tail-here") or Place(ScreenName.TAIL, self._topic)
             )
         )

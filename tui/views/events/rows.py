@@ -12,6 +12,7 @@ from ktui.adapters.timeline.changes import Changes
 from ktui.adapters.timeline.entries import Entry, Part
 from ktui.adapters.timeline.kinds import UNCLEAN
 from ktui.adapters.timeline.story import Story, TimelineView
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import Steps
@@ -71,6 +72,7 @@ class ShownStories:
         return story.size if indexes is None else len(indexes)
 
 
+@method_aliases(at="event_at")
 class EventRows:
     """The row model of the event table: groups newest first, with each expanded group's events below it."""
 
@@ -94,7 +96,7 @@ class EventRows:
         """Return the index of an event group in the list of groups, using binary search by ID."""
         return bisect_left(self.chosen.stories, group_id, key=lambda group: group.id)
 
-    def at(self, index: int) -> tuple[Story, int | None]:
+    def event_at(self, index: int) -> tuple[Story, int | None]:
         """Return a row's event group and the event's index in it. The index is None for the group's own row."""
         groups = self.chosen.stories
         opened = bisect_right(self._starts, index) - 1
@@ -113,7 +115,7 @@ class EventRows:
 
     def row(self, index: int) -> Row:
         """Build the row at an index, which shows either a group or one of its events."""
-        group, entry_index = self.at(index)
+        group, entry_index = self.event_at(index)
         if entry_index is None:
             return self._group_row(group)
         return self._entry_row(group, entry_index)
@@ -183,6 +185,7 @@ def in_two_cells(entry: Entry) -> tuple[str, str]:
     return first, rest
 
 
+@method_aliases(choose="select")
 class StorySearch:
     """A filter that selects event groups by text and broker, and caches the results for unchanged groups."""
 
@@ -192,7 +195,7 @@ class StorySearch:
         self._cached_matches: dict[Story, bool] = {}
         self._times: Times | None = None
 
-    def choose(
+    def select(
         self, view: TimelineView, opened: Collection[int], times: Times | None = None
     ) -> Steps[ShownStories]:
         """Select the matching groups incrementally, with the matching events of the groups in `opened`.

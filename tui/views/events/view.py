@@ -60,7 +60,7 @@ class EventsView(DetailedTableView):
     def content(self) -> Sequence[Widget]:
         return (*super().content(), self._hint_panel)
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Show all events, or only those of the broker named by the location."""
         broker = place.subject if isinstance(place.subject, int) else None
         if broker != self._broker:
@@ -71,7 +71,7 @@ class EventsView(DetailedTableView):
             self._hint_panel.show(
                 past_lines(self.state.snapshot.mode, is_recorded=is_recorded(self.state.settings.name))
             )
-        super().show_place(place)
+        super().show_location(place)
 
     def set_filter(self, text: str) -> None:
         self._search = events.StorySearch(NameFilter(text), self._broker)
@@ -80,7 +80,7 @@ class EventsView(DetailedTableView):
     def build(self) -> Steps[RowModel]:
         """Filter the timeline incrementally and build its row model."""
         state = self.state
-        groups = yield from self._search.choose(state.timeline, self._expanded, state.times)
+        groups = yield from self._search.select(state.timeline, self._expanded, state.times)
         return events.EventRows(groups, events.EventLook(state.times, state.now()))
 
     def details(self) -> Steps[Sequence[Line]]:
@@ -89,7 +89,7 @@ class EventsView(DetailedTableView):
         model, index = self.table.model, self.table.cursor_index
         if not isinstance(model, events.EventRows) or not 0 <= index < model.count:
             return ()
-        group, entry_index = model.at(index)
+        group, entry_index = model.event_at(index)
         time_format = events.EventLook(self.state.times, self.state.now())
         if entry_index is not None or (group.size and not events.is_folded(group)):
             return entry_lines(group.entry(entry_index or 0), time_format, self.size.width)
@@ -120,8 +120,8 @@ class EventsView(DetailedTableView):
         when = "the console started" if self.state.player is None else self.state.times.clock(since)
         return f"No events{suffix} since {when}."
 
-    def offers(self) -> frozenset[str]:
-        offered = super().offers() | {"export"}
+    def offered_commands(self) -> frozenset[str]:
+        offered = super().offered_commands() | {"export"}
         return offered | {"open"} if self.table.cursor_key is not None else offered
 
     def run_command(self, name: str) -> None:
@@ -138,7 +138,7 @@ class EventsView(DetailedTableView):
         model = self.table.model
         if not isinstance(model, events.EventRows):
             return
-        group, entry_index = model.at(event.index)
+        group, entry_index = model.event_at(event.index)
         if entry_index is None and events.is_folded(group):
             self._expanded ^= {group.id}
             self.rebuild_from_start()
@@ -147,12 +147,12 @@ class EventsView(DetailedTableView):
         if location is not None:
             self.post_message(Go(location))
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the topic of the selected event, or None if it has none or an expandable group is selected."""
         model, index = self.table.model, self.table.cursor_index
         if not isinstance(model, events.EventRows) or not 0 <= index < model.count:
             return None
-        group, entry_index = model.at(index)
+        group, entry_index = model.event_at(index)
         if entry_index is None and events.is_folded(group):
             return None
         return group.entry(entry_index or 0).topic if group.size else None
@@ -179,7 +179,7 @@ def _write_export_files(groups: events.ShownStories, state: ConsoleState) -> str
 
     This runs in a thread, because a long history is slow to write.
     """
-    stem = f"ktui-events-{state.times.moment(state.now()):%Y%m%d-%H%M%S}"
+    stem = f"ktui-events-{state.times.to_datetime(state.now()):%Y%m%d-%H%M%S}"
     contents = {"txt": folded_text(groups, state.times), "jsonl": raw_lines(groups)}
     return write_new(
         stem, {extension: (f"{line}\n" for line in lines) for extension, lines in contents.items()}

@@ -92,14 +92,14 @@ class GroupHistoryView(View):
     def focus_content(self) -> None:
         self._table.focus()
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Show the history of the location's group, discarding the history of any other group."""
         name = str(place.subject)
         if name != self._group:
             self._group, self._cached_log = name, None
             self._reader.value = self._reader.error = None
-            self._reader.make_stale()
-        super().show_place(place)
+            self._reader.invalidate()
+        super().show_location(place)
 
     async def _load_history(self, cluster: Cluster) -> GroupHistory:
         """Read the group's history for the selected time range, or recompute it from the cached log.
@@ -125,7 +125,7 @@ class GroupHistoryView(View):
     def update_view(self) -> None:
         """Reload the history if it is due, and refresh the summary, the chart and the event table."""
         if self.state.newest.is_loaded:
-            self._reader.keep_fresh()
+            self._reader.refresh_if_due()
         history = self._reader.value
         if history is not None and history.past.group != self._group:
             history = None
@@ -136,14 +136,14 @@ class GroupHistoryView(View):
         summary = () if history is None else rows.facts(history, times, since)
         self._summary_panel.show(summary)
         self._show_lag_chart(history)
-        self._table.empty_text = self.unless_paused(self._empty_text(history))
+        self._table.empty_text = self.replace_if_paused(self._empty_text(history))
         self._table.show(EMPTY_MODEL if history is None else TupleModel(rows.event_rows(history, times)))
         super().update_view()
 
     def _show_lag_chart(self, history: GroupHistory | None) -> None:
         """Draw the lag chart from the history or, if that could not be read, from the console's own samples."""
         height = max(_MIN_CHART_HEIGHT, int(self.app.size.height * _CHART_HEIGHT_SHARE))
-        size = rows.CurveSize(self.room - 2, height, self.state.glyphs)
+        size = rows.CurveSize(self.available_width - 2, height, self.state.glyphs)
         detail = self.state.groups.details.get(self._group)
         lines: Sequence[Line] = ()
         if history is not None and history.past.whole_from is not None:
@@ -184,7 +184,7 @@ class GroupHistoryView(View):
             ),
         )
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         return frozenset({"why-here", "shorter", "longer", "copy"})
 
     def run_command(self, name: str) -> None:
@@ -193,14 +193,14 @@ class GroupHistoryView(View):
         if span != self._span:
             self._span = span
             self._cached_log = None if self._reader.value is None else self._reader.value.past
-            self._reader.make_stale()
+            self._reader.invalidate()
             self.update_view()
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the group being shown as the selection."""
         return Selection(thing=GroupHere(self._group))
 
-    def copied_text(self) -> str | None:
+    def clipboard_text(self) -> str | None:
         """Return the selected row as tab-separated text, or the group's name if no row is selected."""
         table = self._table
         if table.cursor_key is None:

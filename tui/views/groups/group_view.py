@@ -126,7 +126,7 @@ class GroupView(TabbedView):
         if is_replay and self.tab == GroupTab.MEMBERS and detail.seen is None and not detail.reason:
             return "The group's members were not recorded at this time."
         if not self.name_filter.is_empty:
-            return self.name_filter.nothing_text
+            return self.name_filter.no_match_message
         if self.tab == GroupTab.MEMBERS:
             return (
                 "The group has no members." if detail.seen is not None else "The members could not be read."
@@ -144,7 +144,7 @@ class GroupView(TabbedView):
     def title(self) -> Line:
         return group_rows.title(self.subject, self._group)
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the commands that apply to the group, its loaded offsets and the selected partition."""
         offered = {"next-tab", "copy", "filter"} | ({"history"} if self.state.player is None else set())
         if self.tab == GroupTab.PARTITIONS and self.table.cursor_key is not None:
@@ -155,11 +155,11 @@ class GroupView(TabbedView):
             offered.add("export")
         return frozenset(offered)
 
-    def history_here(self) -> Place | None:
+    def history_location(self) -> Place | None:
         """Return the location of the group's history."""
         return Place(ScreenName.GROUP_HISTORY, self.subject)
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the group as the selection, with the partition under the cursor if there is one."""
         key = self.table.cursor_key
         if not isinstance(key, tuple):
@@ -183,12 +183,12 @@ class GroupView(TabbedView):
         if isinstance(event.key, tuple):
             self.post_message(Go(Place(ScreenName.TOPIC, event.key[0])))
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the topic of the selected partition, or None if no partition is selected."""
         key = self.table.cursor_key
         return key[0] if isinstance(key, tuple) else None
 
-    def leads(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Place | None:
         """Return the selected partition's records from the committed offset for `tail-here`, or else None."""
         if command != "tail-here":
             return None

@@ -166,18 +166,18 @@ class GroupListView(DetailedTableView):
             }
         return Wanted(has_list=True, groups=frozenset(names))
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the table commands, plus the commands for the selected group."""
         row_commands = {"open", "why-here", "reset-offsets", "delete", "delete-group"}
-        return super().offers() | (row_commands if self.table.cursor_key is not None else set())
+        return super().offered_commands() | (row_commands if self.table.cursor_key is not None else set())
 
-    def history_here(self) -> Place | None:
+    def history_location(self) -> Place | None:
         """Return the location of the selected group's history, or None in a replay or without a selection."""
         key = self.table.cursor_key
         is_live = self.state.player is None
         return Place(ScreenName.GROUP_HISTORY, key) if is_live and isinstance(key, str) else None
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the group under the cursor as the selection."""
         key = self.table.cursor_key
         return Selection(thing=GroupHere(key) if isinstance(key, str) else None)

@@ -154,10 +154,14 @@ def _reference_lines(offered: Collection[str], keymap: Mapping[str, str], is_rep
 
 def _command_lines(command: Command, is_available: bool, keymap: Mapping[str, str]) -> Iterator[Line]:
     """Yield a command's key, name and help text, greyed out if the command is not available."""
-    usage = command.spoken if command.argument is NOTHING else f"{command.spoken} {command.argument.value}"
+    usage = (
+        command.display_name
+        if command.argument is NOTHING
+        else f"{command.display_name} {command.argument.value}"
+    )
     invocation = how_to_run(command, keymap)
     key, tone = (
-        "" if invocation == command.spoken else invocation,
+        "" if invocation == command.display_name else invocation,
         Tone.NORMAL if is_available else Tone.MUTED,
     )
     start = (Run(f"  {key:<6}", Tone.KEY if is_available else Tone.MUTED), Run(f" {usage:<24} ", tone))

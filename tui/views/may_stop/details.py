@@ -69,7 +69,7 @@ def partitions_hit(verdict: Verdict, snapshot: ClusterSnapshot, width: int, heig
     if not partitions or height < LEAST_LISTED:
         return ()
     total = sum(reason.total for reason in reasons)
-    states = BrokerStates.in_snapshot(snapshot)
+    states = BrokerStates.from_snapshot(snapshot)
     impacts = {
         key: _IMPACT_LABELS[reason.kind]
         for reason in reasons

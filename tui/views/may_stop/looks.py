@@ -23,6 +23,7 @@ from ktui.adapters.stopping.judge import as_one, judge
 from ktui.adapters.stopping.model import Judgement, Verdict
 from ktui.adapters.stopping.probes import Probes
 from ktui.adapters.stopping.watched import leaders_away
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.views.fresh_reader import FreshReader
@@ -64,6 +65,7 @@ class Looked:
     is_sure_together: bool = False
 
 
+@method_aliases(begin="reset", keep_fresh="refresh_if_due", mark="set_marked_nodes")
 class Looks:
     """A poller that combines quick safe-to-stop verdicts from the snapshot with verdicts confirmed by the brokers.
 
@@ -85,24 +87,24 @@ class Looks:
             state, owner, changed, self._query_brokers, period_s=LOOK_AGAIN_S, rests=RESTS
         )
 
-    def begin(self) -> None:
+    def reset(self) -> None:
         """Discard the confirmed verdicts and the state of the checks, which are too old to trust, and start again."""
         self._checks, self._probes, self._began_at = {}, None, self._state.now()
         self._broker_reader.value = None
-        self._snapshot_reader.make_stale()
-        self._broker_reader.make_stale()
+        self._snapshot_reader.invalidate()
+        self._broker_reader.invalidate()
 
-    def mark(self, marks: frozenset[int]) -> None:
+    def set_marked_nodes(self, marks: frozenset[int]) -> None:
         """Set the nodes that are also checked together. This takes effect only for two or more nodes."""
         if marks != self._marks:
             self._marks = marks
-            self._snapshot_reader.make_stale()
-            self._broker_reader.make_stale()
+            self._snapshot_reader.invalidate()
+            self._broker_reader.invalidate()
 
-    def keep_fresh(self) -> None:
+    def refresh_if_due(self) -> None:
         """Start the snapshot evaluation and the broker queries if they are due."""
-        self._snapshot_reader.keep_fresh()
-        self._broker_reader.keep_fresh()
+        self._snapshot_reader.refresh_if_due()
+        self._broker_reader.refresh_if_due()
 
     @property
     def error(self) -> AdapterError | None:
@@ -134,7 +136,9 @@ class Looks:
         if result is None or confirmed is None or self._broker_reader.error is not None or is_stale:
             return result
         quick = result.verdicts
-        each = tuple(surest(verdict, confirmed.each.of(verdict.id)) for verdict in quick.each.verdicts)
+        each = tuple(
+            surest(verdict, confirmed.each.verdict_for(verdict.id)) for verdict in quick.each.verdicts
+        )
         is_same = quick.marks == confirmed.marks
         together = (
             surest(quick.together, confirmed.together) if quick.together and is_same else quick.together
@@ -158,7 +162,7 @@ class Looks:
         self._checks = {
             nodes: existing.get(nodes) or self._create_check(cluster, nodes) for nodes in node_sets
         }
-        individual, *together = await asyncio.gather(*(check.look() for check in self._checks.values()))
+        individual, *together = await asyncio.gather(*(check.check() for check in self._checks.values()))
         return Verdicts(
             individual, await asyncio.to_thread(as_one, together[0]) if together else None, combined_nodes
         )

@@ -26,8 +26,8 @@ def round_lines(
 
     `keys` maps command names to their keys. `harm` describes the impact of stopping the next node.
     """
-    done = len(turns.at(Stage.DONE))
-    total = len(turns.turns) - len(turns.at(Stage.LEFT_OUT))
+    done = len(turns.in_stages(Stage.DONE))
+    total = len(turns.turns) - len(turns.in_stages(Stage.LEFT_OUT))
     title = (Run("Rolling restart", Tone.TITLE), Run(f"  {done} of {total} done", Tone.MUTED))
     points = (said(*point, width) for point in _advice_points(turns, problems, keys, now, harm))
     return [heading(title, width), *chain.from_iterable(points)]
@@ -66,7 +66,7 @@ def _advice_points(
             yield "✓", Tone.GOOD, "All nodes have been restarted."
     for turn in restart.waits_for:
         yield "○", Tone.WARN, _describe_wait(turn, keys, now)
-    if len(down := restart.at(Stage.AWAY)) > 1:
+    if len(down := restart.in_stages(Stage.AWAY)) > 1:
         yield (
             "✕",
             Tone.BAD,
@@ -116,7 +116,7 @@ def _describe_wait(turn: Turn, keys: Mapping[str, str], now: float) -> str:
         return (
             f"{name} came back {uptime} ago and appears to be in sync. Wait a few seconds for confirmation."
         )
-    left_s = turn.left_s(now)
+    left_s = turn.remaining_s(now)
     estimate = "" if left_s is None else f", about {age(left_s)} left"
     replicas = f"{number(node.behind)} of {counted(node.copies, 'replica')}"
     return f"{name} came back {uptime} ago: {replicas} still catching up{estimate}."

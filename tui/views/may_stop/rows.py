@@ -81,7 +81,7 @@ def rows(looked: Looked, turns: Round, now: float, marks: Collection[Hashable]) 
         _node_row(
             verdict,
             looked,
-            answer(verdict, is_sure=looked.is_sure, is_held=turns.holds({verdict.id})),
+            answer(verdict, is_sure=looked.is_sure, is_held=turns.should_hold({verdict.id})),
             stage_cell(turns, turns.turns.get(verdict.id), now),
             is_marked=verdict.id in marks,
         )

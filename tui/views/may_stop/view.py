@@ -109,7 +109,7 @@ class MayStopView(DetailedTableView):
         because determining the next safe node requires their confirmation.
         """
         if self._should_ring:
-            self._poller.keep_fresh()
+            self._poller.refresh_if_due()
         elif not self.is_shown:
             self._advance_restart(self.state.newest, None)
 
@@ -123,11 +123,11 @@ class MayStopView(DetailedTableView):
         restarting |= {node.id for node in nodes if not node.is_up}
         problems = (
             problem
-            for problem in self.state.problems.wrong
+            for problem in self.state.problems.counted_problems
             if not _is_earlier_group_problem(problem, self._restart.began_at)
         )
         blocking = set(unexplained(problems, snapshot, restarting))
-        self._restart = self._restart.after(nodes, blocking, self.state.now())
+        self._restart = self._restart.advance(nodes, blocking, self.state.now())
         if self._restart.advice is Advice.WAIT:
             self._has_waited = True
         elif self._has_waited and self._restart.advice in (Advice.STOP, Advice.DONE):
@@ -137,7 +137,7 @@ class MayStopView(DetailedTableView):
 
     # Rendering
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Restart the checks and select the location's node, or mark the nodes and racks that it names."""
         subject = place.subject
         if isinstance(subject, str):
@@ -150,14 +150,14 @@ class MayStopView(DetailedTableView):
         else:
             self._node_to_select = subject
         self._restart = replace(self._restart, asked_about=self._node_to_select)
-        self._poller.begin()
-        self._poller.mark(self._marked_nodes)
-        super().show_place(place)
+        self._poller.reset()
+        self._poller.set_marked_nodes(self._marked_nodes)
+        super().show_location(place)
 
     def update_view(self) -> None:
         """Poll the verdicts if they are due, and refresh the table and the restart advice."""
         if self.is_shown:
-            self._poller.keep_fresh()
+            self._poller.refresh_if_due()
         super().update_view()
         self._show_restart_advice()
 
@@ -166,7 +166,11 @@ class MayStopView(DetailedTableView):
         keys = {name: self.state.key(name) for name in ("elect", "put-off", "problems")}
         problems = self.state.problems.by_key
         result, next_turn = self._poller.value, self._displayed_restart.next
-        verdict = None if result is None or next_turn is None else result.verdicts.each.of(next_turn.node.id)
+        verdict = (
+            None
+            if result is None or next_turn is None
+            else result.verdicts.each.verdict_for(next_turn.node.id)
+        )
         impact = rows.in_short(verdict) if verdict is not None and verdict.warnings else ""
         lines = round_lines(
             self._displayed_restart, problems, keys, self.state.now(), self.size.width, impact
@@ -197,11 +201,11 @@ class MayStopView(DetailedTableView):
             return ()
         together, restart = result.verdicts.together, self._displayed_restart
         if together is not None and result.verdicts.marks == self._marked_nodes:
-            is_held = restart.holds(self._marked_nodes)
+            is_held = restart.should_hold(self._marked_nodes)
             label = rows.answer(together, is_sure=result.is_sure_together, is_held=is_held)
             verdict, lines = together, tuple(details.of_several(together, label, result, width))
         else:
-            label = rows.answer(selected, is_sure=result.is_sure, is_held=restart.holds({selected.id}))
+            label = rows.answer(selected, is_sure=result.is_sure, is_held=restart.should_hold({selected.id}))
             verdict, lines = (
                 selected,
                 tuple(details.of_one(selected, label, result, self.state.key("move"), width)),
@@ -215,7 +219,7 @@ class MayStopView(DetailedTableView):
     def _selected_verdict(self) -> Verdict | None:
         """Return the verdict for the node under the cursor, or None if there is none."""
         key, result = self.table.cursor_key, self._poller.value
-        return result.verdicts.each.of(key) if result is not None and isinstance(key, int) else None
+        return result.verdicts.each.verdict_for(key) if result is not None and isinstance(key, int) else None
 
     @property
     def _marked_nodes(self) -> frozenset[int]:
@@ -240,7 +244,7 @@ class MayStopView(DetailedTableView):
         error = self._poller.error
         return "Checking…" if error is None else f"Cannot query the cluster: {safe(str(error))}."
 
-    def _is_there(self, marked: Hashable) -> bool:
+    def _is_mark_valid(self, marked: Hashable) -> bool:
         """Return whether a marked node still exists. Marks are kept until the first verdicts arrive."""
         result = self._poller.value
         return result is None or any(verdict.id == marked for verdict in result.verdicts.each.verdicts)
@@ -251,13 +255,13 @@ class MayStopView(DetailedTableView):
     def set_marks(self, marks: frozenset[Hashable]) -> None:
         """Set the marked nodes, and have them checked together."""
         super().set_marks(marks)
-        self._poller.mark(self._marked_nodes)
+        self._poller.set_marked_nodes(self._marked_nodes)
 
     # Commands
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the table and node commands, plus leader election or reassignment if either would help."""
-        offered = super().offers() | {"tell-me"}
+        offered = super().offered_commands() | {"tell-me"}
         if self._selected_verdict is not None:
             offered |= {"open", "put-off"}
         if self._broker_awaiting_election is not None:
@@ -269,7 +273,7 @@ class MayStopView(DetailedTableView):
     @property
     def _broker_awaiting_election(self) -> int | None:
         """Return the ID of a restarted broker that has not regained leadership, regardless of the cursor, or None."""
-        return next((turn.node.id for turn in self._restart.at(Stage.LEADERS_AWAY)), None)
+        return next((turn.node.id for turn in self._restart.in_stages(Stage.LEADERS_AWAY)), None)
 
     @property
     def _unreplicated_topics(self) -> tuple[str, ...]:
@@ -283,17 +287,17 @@ class MayStopView(DetailedTableView):
             topic for reason in warnings if reason.kind is ReasonKind.OFFLINE for topic, _ in reason.by_topic
         )
 
-    def chosen_for(self, command: str) -> Selection:
+    def selection_for_command(self, command: str) -> Selection:
         """Return the broker awaiting election for `elect`, the unreplicated topics for `move`, or the selection."""
         if command == "elect" and self._broker_awaiting_election is not None:
             return Selection(thing=BrokerHere(self._broker_awaiting_election))
         return (
             Selection(topics=self._unreplicated_topics)
             if command == "move" and self._unreplicated_topics
-            else self.chosen()
+            else self.current_selection()
         )
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the broker under the cursor as the selection, which is empty for a dedicated controller."""
         key = self.table.cursor_key
         is_broker = isinstance(key, int) and self.state.newest.broker(key) is not None
@@ -306,7 +310,7 @@ class MayStopView(DetailedTableView):
             self._should_ring = not self._should_ring
             self.update_view()
         elif name == "put-off" and isinstance(key, int) and key in self._restart.turns:
-            self._restart = self._restart.turned(key, self.state.now())
+            self._restart = self._restart.toggle_excluded(key, self.state.now())
             self.update_view()
         else:
             super().run_command(name)

@@ -91,7 +91,7 @@ def _impact_rows(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[P
 
 def _other_problem_rows(facts: OverviewFacts, width: int) -> Iterator[PanelRow]:
     """Yield a row for each of the next worst problems, and one that counts those that do not fit."""
-    others = facts.problems.wrong[1:]
+    others = facts.problems.counted_problems[1:]
     shown = others if len(others) <= OTHERS else others[: OTHERS - 1]
     for problem, line in zip(shown, short_lines(shown, width, facts.hint), strict=True):
         yield PanelRow(line, Opens(place_of(problem), problem.key))
@@ -106,4 +106,4 @@ def _no_problems_panel(facts: OverviewFacts) -> Panel:
     if not snapshot.is_loaded or not snapshot.brokers_loaded:
         return Panel((Run("Loading…", Tone.MUTED),))
     message = Run(calm_sentence(snapshot, facts.problems, elect_key=facts.hint("elect")), Tone.TITLE)
-    return Panel((Run(f"{OK_SIGN} ", Tone.GOOD), message) if facts.problems.is_well else (message,))
+    return Panel((Run(f"{OK_SIGN} ", Tone.GOOD), message) if facts.problems.is_healthy else (message,))

@@ -94,7 +94,7 @@ class OverviewView(View):
 
     def update_view(self) -> None:
         super().update_view()
-        self._rebuild.ask()
+        self._rebuild.request()
 
     def _compute_panel_data(self) -> Steps[None]:
         """Incrementally recompute the affected partitions, the largest and busiest topics, and the rate history."""
@@ -157,24 +157,24 @@ class OverviewView(View):
         """Map each command that is suggested next to a problem to the first row that suggests it."""
         next_steps = {
             (place_of(problem), next_step(problem).command)
-            for problem in self.state.problems.wrong[: OTHERS + 1]
+            for problem in self.state.problems.counted_problems[: OTHERS + 1]
         }
         locations = {location for location, _ in next_steps}
         rows = [row for row in self._board.keys if isinstance(row, Opens) and row.place in locations]
         return {
             name: row
             for row in reversed(rows)
-            for name in helps_at(thing_at(row.place, self.picture))
+            for name in helps_at(thing_at(row.place, self.cluster_state))
             if (row.place, name) in next_steps
         }
 
-    def select_for(self, command: str) -> None:
+    def select_row_for(self, command: str) -> None:
         """Select the problem row that suggests `command`, unless the command already applies to the selection."""
         row = self._suggested_commands().get(command)
-        if row is not None and command not in helps_at(self.chosen().thing):
+        if row is not None and command not in helps_at(self.current_selection().thing):
             self._board.select(row)
 
-    def leads(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Place | None:
         """Return the location that `command` opens from the selected row, or None to use the default."""
         if command == "schema-here":
             return Place(ScreenName.SCHEMAS)
@@ -188,20 +188,20 @@ class OverviewView(View):
             else None
         )
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the topic that the selected row links to, or None if it does not link to a topic."""
         location = self._selected_location
         is_topic = location is not None and location.screen == ScreenName.TOPIC
         return str(location.subject) if location is not None and is_topic else None
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the selected group or connector, which troubleshooting commands act on.
 
         All other commands act on the whole cluster.
         """
-        return Selection(thing=thing_at(self._selected_location, self.picture))
+        return Selection(thing=thing_at(self._selected_location, self.cluster_state))
 
-    def looked_at(self) -> Collection[str]:
+    def visible_topics(self) -> Collection[str]:
         """Return the names of the busiest topics, which the overview displays."""
         return [busy.name for busy in self._busiest]
 
@@ -212,17 +212,17 @@ class OverviewView(View):
     def title(self) -> Line:
         return ()
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the names of the commands that are available for the current selection."""
         schemas = {"schema-here"} if self.state.settings.schema_registry else set()
         return frozenset(
             {"open", "next-tab", "copy", "elect", *schemas, *self._suggested_commands()}
-        ) | helps_at(self.chosen().thing)
+        ) | helps_at(self.current_selection().thing)
 
     def run_command(self, name: str) -> None:
         if name == "next-tab":
             self._board.action_next_panel()
 
-    def copied_text(self) -> str:
+    def clipboard_text(self) -> str:
         """Return the text of the panels for the clipboard."""
         return self._board.text()

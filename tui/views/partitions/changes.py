@@ -57,21 +57,21 @@ async def move(app: DialogHost, chosen: Selection) -> None:
 
     async def finish(request: Reassign) -> Change:
         """Resolve the form's request into concrete partition reassignments."""
-        moves = await asyncio.to_thread(request.wanted.told, notes.append)
+        moves = await asyncio.to_thread(request.wanted.explicit_moves, notes.append)
         if moves is None:
-            moves = request.wanted.chosen(
+            moves = request.wanted.plan_moves(
                 app.state.newest, await on_feed(app.state.feed, _fetch_running_reassignments)
             )
         if notes:
             app.say(safe(notes.pop()))
-        return Reassign(moves, request.throttle, drained=request.wanted.drained)
+        return Reassign(moves, request.throttle, drained=request.wanted.drained_broker)
 
     notes: list[str] = []
     offered = {"topics": ", ".join(map(safe, chosen.topics))}
     topics = [*filter(None, map(app.state.newest.topics.get, chosen.topics or chosen.partitions))]
     if {topic.replication_factor for topic in topics} == {1}:
         offered["how replication factor"] = str(max(map(safe_replication_factor, topics)))
-    if (broker := chosen.one(BrokerHere)) is not None:
+    if (broker := chosen.resource_as(BrokerHere)) is not None:
         offered |= {"how": OFF_BROKER, "how broker": str(broker.id), "topics": safe(broker.topic or "")}
     count = sum(map(len, chosen.partitions.values()))
     fixed_values = {"topics": chosen.partitions} if count else {}
@@ -107,5 +107,5 @@ async def _fetch_running_reassignments(cluster: Cluster) -> Running:
 
 
 def _selected_broker_id(chosen: Selection) -> int | None:
-    found = chosen.one(BrokerHere)
+    found = chosen.resource_as(BrokerHere)
     return None if found is None else found.id

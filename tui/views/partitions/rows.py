@@ -107,7 +107,7 @@ class PartitionRows:
 
 def partition_row(topic: Topic, partition: Partition, look: PartitionLook) -> Row:
     """Build the table row for one partition."""
-    changed = look.changes.of(topic.name, partition.index)
+    changed = look.changes.for_partition(topic.name, partition.index)
     broker_id = partition.leader if look.broker is None else look.broker
     size_bytes = look.sizes.of_replica(broker_id, topic.name, partition.index)
     cells = (

@@ -10,6 +10,7 @@ from textual import on
 
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.aliases import method_aliases
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.actions.selected import Selection, by_topic
 from ktui.tui.cells.partition_cells import BrokerStates
@@ -37,6 +38,9 @@ from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone, line
 
 
+@method_aliases(
+    count_words="count_text", measured="size_broker", picker="create_selector", question="filter_key"
+)
 class PartitionTableView(TableView):
     """The base class for partition tables. Subclasses decide which partitions are listed."""
 
@@ -56,16 +60,16 @@ class PartitionTableView(TableView):
         self._selector_key: Hashable = None
         self._order: KeptOrder[OrderedPartitions] = KeptOrder(state.monotonic)
 
-    def question(self) -> Hashable:
+    def filter_key(self) -> Hashable:
         """Return a comparable value that identifies the current partition filter, or None to list all partitions."""
         raise NotImplementedError
 
-    def picker(self) -> PartitionsKept:
+    def create_selector(self) -> PartitionsKept:
         """Create the selector that applies the current partition filter."""
         raise NotImplementedError
 
     @property
-    def measured(self) -> int | None:
+    def size_broker(self) -> int | None:
         """Return the broker whose replica sizes are shown, or None to show the sizes on the leaders."""
         return None
 
@@ -74,15 +78,15 @@ class PartitionTableView(TableView):
         snapshot = self.state.snapshot
         topics = yield from self._filter_by_name(snapshot.topics)
         index: PartitionIndex = AllPartitions(topics)
-        filter_key = self.question()
+        filter_key = self.filter_key()
         if filter_key is not None:
             if filter_key != self._selector_key or self._selector is None:
-                self._selector, self._selector_key = self.picker(), filter_key
+                self._selector, self._selector_key = self.create_selector(), filter_key
             index = yield from self._selector.select(topics)
         column, is_descending = self.sort
         if column != "topic":
             unsorted = index
-            key = largest_first(snapshot.sizes, self.measured) if column == SIZE else column
+            key = largest_first(snapshot.sizes, self.size_broker) if column == SIZE else column
             index = yield from self._order.order(
                 # Including the count forces an immediate re-sort when the set of partitions changes.
                 (self.sort, self.name_filter.text, filter_key, unsorted.count),
@@ -93,12 +97,12 @@ class PartitionTableView(TableView):
             is_descending = False
         self._change_marks.compare(self._visible_partitions(), snapshot.topics)
         context = partitions.PartitionLook(
-            BrokerStates.in_snapshot(snapshot),
+            BrokerStates.from_snapshot(snapshot),
             self._change_marks.current(),
-            rates=self.state.rate_look(self.spark_width, self._visible_keys),
+            rates=self.state.rate_renderer(self.spark_width, self._visible_keys),
             marks=self.marks,
             sizes=snapshot.sizes,
-            broker=self.measured,
+            broker=self.size_broker,
         )
         return partitions.PartitionRows(index, context, is_reversed=is_descending)
 
@@ -142,23 +146,23 @@ class PartitionTableView(TableView):
         self._stays_on_top = self.table.cursor_index <= 0
         super().set_sort(column, is_descending)
 
-    def count_words(self, model: RowModel) -> str:
+    def count_text(self, model: RowModel) -> str:
         """Format the number of listed partitions out of the total, for the title."""
         total = self.state.snapshot.topics.partition_count
         if model.count == LIMIT and self.sort[0] != "topic":
             return f"  the first {number(LIMIT)} of {number(total)} in this order"
         return f"  {number(model.count)} of {number(total)}"
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the names of the available commands, including those for the partition under the cursor."""
-        offered = super().offers()
+        offered = super().offered_commands()
         return (
             offered | {"open", "describe", "elect", "move"} if self.table.cursor_key is not None else offered
         )
 
     def run_command(self, name: str) -> None:
         if name == "describe":
-            self.post_message(Go(Place(ScreenName.TOPIC, self.topic_here(), "configuration")))
+            self.post_message(Go(Place(ScreenName.TOPIC, self.current_topic(), "configuration")))
         else:
             super().run_command(name)
 
@@ -169,20 +173,20 @@ class PartitionTableView(TableView):
         if isinstance(event.key, tuple):
             self.post_message(Go(Place(ScreenName.TOPIC, event.key[0])))
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the topic of the partition under the cursor, or None if there is no row."""
         key = self.table.cursor_key
         return key[0] if isinstance(key, tuple) else None
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the marked partitions, or the partition under the cursor if none is marked."""
-        keys = self.shown_marks or {self.table.cursor_key}
+        keys = self.effective_marks or {self.table.cursor_key}
         return Selection(
             partitions=by_topic(key for key in keys if isinstance(key, tuple)),
-            is_marked=bool(self.shown_marks),
+            is_marked=bool(self.effective_marks),
         )
 
-    def looked_at(self) -> Collection[str]:
+    def visible_topics(self) -> Collection[str]:
         """Return the names of the topics in the visible rows."""
         return {topic.name for topic, _ in self._visible_partitions()}
 
@@ -209,11 +213,11 @@ class PartitionsView(PartitionTableView):
         super().__init__(state)
         self._problems_only = False
 
-    def question(self) -> Hashable:
+    def filter_key(self) -> Hashable:
         """Return a key for the problems-only filter if it is on, or None to list all partitions."""
         return "troubled" if self._problems_only else None
 
-    def picker(self) -> PartitionsKept:
+    def create_selector(self) -> PartitionsKept:
         """Create a selector for the unhealthy partitions."""
         return partition_questions.troubled_only()
 
@@ -221,7 +225,7 @@ class PartitionsView(PartitionTableView):
         name = Run("Partitions", Tone.TITLE)
         if not self.state.snapshot.is_loaded:
             return (name, Run("  not loaded", Tone.MUTED))
-        count = Run(self.count_words(self.table.model), Tone.MUTED)
+        count = Run(self.count_text(self.table.model), Tone.MUTED)
         only = (Run("  problems only", Tone.ACCENT),) if self._problems_only else ()
         return (name, count, *only)
 
@@ -232,9 +236,9 @@ class PartitionsView(PartitionTableView):
             return NO_TOPICS
         return super().empty_text(model)
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the names of the available commands, including the toggle for unhealthy partitions."""
-        return super().offers() | {"problems-only"}
+        return super().offered_commands() | {"problems-only"}
 
     def run_command(self, name: str) -> None:
         if name == "problems-only":
@@ -264,14 +268,14 @@ class BrokerView(PartitionTableView):
         self._broker = -1
         self._partition_filter = PartitionQuestion.ALL
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Show the broker that `place` names. If it is a different broker, reset the filters, marks and sort order."""
         if isinstance(place.subject, int) and place.subject != self._broker:
             self._broker, self._partition_filter = place.subject, PartitionQuestion.ALL
             self.marks = frozenset()
             self.sort, self._stays_on_top = (self._default_sort_column(place.subject), False), True
             self.set_filter("")
-        super().show_place(place)
+        super().show_location(place)
 
     def sort_remark(self) -> Line:
         """Describe the sort order unless it is the default, for which the arrow in the heading is enough."""
@@ -285,18 +289,18 @@ class BrokerView(PartitionTableView):
         return SIZE if self.state.snapshot.sizes.replicas.get(broker) else "topic"
 
     @property
-    def measured(self) -> int:
+    def size_broker(self) -> int:
         return self._broker
 
-    def question(self) -> Hashable:
+    def filter_key(self) -> Hashable:
         """Return the broker ID and the active filter, which together determine the listed partitions."""
         return (self._broker, self._partition_filter)
 
-    def picker(self) -> PartitionsKept:
+    def create_selector(self) -> PartitionsKept:
         """Create a selector for the broker's partitions that pass the active filter."""
         return partition_questions.on_broker(self._broker, self._partition_filter)
 
-    def history_here(self) -> Place | None:
+    def history_location(self) -> Place | None:
         """Return the location of this broker's events."""
         return Place(ScreenName.EVENTS, self._broker)
 
@@ -334,10 +338,10 @@ class BrokerView(PartitionTableView):
             return messages[self._partition_filter]
         return super().empty_text(model)
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the names of the available commands, including the broker's filters and configs."""
         on_broker = set() if self.marks else {"edit-config"}
-        return super().offers() | {"leaders-only", "out-of-sync", "describe"} | on_broker
+        return super().offered_commands() | {"leaders-only", "out-of-sync", "describe"} | on_broker
 
     def run_command(self, name: str) -> None:
         if name == "describe":
@@ -353,8 +357,8 @@ class BrokerView(PartitionTableView):
         self._partition_filter = PartitionQuestion.ALL if self._partition_filter is requested else requested
         self.rebuild_from_start()
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the broker with its marked partitions, or with the topic under the cursor if none is marked."""
-        if self.shown_marks:
-            return replace(super().chosen(), thing=BrokerHere(self._broker))
-        return Selection(thing=BrokerHere(self._broker, self.topic_here()))
+        if self.effective_marks:
+            return replace(super().current_selection(), thing=BrokerHere(self._broker))
+        return Selection(thing=BrokerHere(self._broker, self.current_topic()))

@@ -96,7 +96,9 @@ def _describe_clients(problem: Problem, topics: Sequence[str], readers: Readers)
 
 def _describe_consumers(topics: Sequence[str], readers: Readers) -> str:
     """Name the groups that consume the topics, or say that there are none or that they are unknown."""
-    names = list(dict.fromkeys(reader.name for topic in topics[:MOST_READ] for reader in readers.of(topic)))
+    names = list(
+        dict.fromkeys(reader.name for topic in topics[:MOST_READ] for reader in readers.for_topic(topic))
+    )
     if names:
         return f"consumed by {_join_names(sorted(names))}"
     is_known = readers.is_complete and len(topics) <= MOST_READ

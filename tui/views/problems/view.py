@@ -102,7 +102,9 @@ class ProblemsView(DetailedTableView):
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         if self._mode is Shown.ALL:
             model = self.table.model
-            return listed.columns(self.room, model.axis if isinstance(model, listed.ListedRows) else "")
+            return listed.columns(
+                self.available_width, model.axis if isinstance(model, listed.ListedRows) else ""
+            )
         return topic_problems.COLUMNS if self._mode is Shown.TOPICS else problems.COLUMNS
 
     def set_filter(self, text: str) -> None:
@@ -117,7 +119,7 @@ class ProblemsView(DetailedTableView):
         if self._mode is Shown.ALL:
             found = listed.rows_of(state.problems, self.name_filter)
             return listed.ListedRows(
-                found, self.room, state.times, state.now(), state.hint, state.put_off_until
+                found, self.available_width, state.times, state.now(), state.hint, state.snoozed_until
             )
         topics = snapshot.topics
         if not self.name_filter.is_empty:
@@ -128,7 +130,7 @@ class ProblemsView(DetailedTableView):
         if self._mode is Shown.TOPICS:
             unhealthy = yield from self._unhealthy_selector.select(topics)
             index = yield from topic_problems.by_topic(unhealthy)
-            readers = yield from self._consumers.look(state.groups, state.problems, state.connectors)
+            readers = yield from self._consumers.update(state.groups, state.problems, state.connectors)
             context = topic_problems.TopicProblemLook(self._broker_states, state.rates, readers)
             return topic_problems.TopicProblemRows(index, context)
         rows = yield from self._search.find(topics)
@@ -139,7 +141,7 @@ class ProblemsView(DetailedTableView):
     @property
     def _broker_states(self) -> BrokerStates:
         snapshot = self.state.snapshot
-        return BrokerStates.in_snapshot(snapshot)
+        return BrokerStates.from_snapshot(snapshot)
 
     def show_model(self, model: RowModel) -> None:
         """Show the rows and switch the columns with them, so that rows never appear under another mode's headings."""
@@ -157,7 +159,7 @@ class ProblemsView(DetailedTableView):
                 if self._impact_scan[0] != broker:
                     self._impact_scan = (broker, DamageSearch(broker))
                 impact = yield from self._impact_scan[1].find(state.snapshot.topics)
-            readers = yield from self._consumers.look(state.groups, state.problems, state.connectors)
+            readers = yield from self._consumers.update(state.groups, state.problems, state.connectors)
             clients = Users(readers, state.groups, state.connectors)
             body = detail_lines(
                 problem, state.problems, state.snapshot, impact, clients, state.hint, width, state.times
@@ -168,7 +170,7 @@ class ProblemsView(DetailedTableView):
                 *body,
                 *(((), *events) if events else ()),
             )
-        topic = state.snapshot.topics.get(self.topic_here() or "")
+        topic = state.snapshot.topics.get(self.current_topic() or "")
         if topic is None:
             return ()
         found = [(topic, index) for index in not_well(topic)]
@@ -196,7 +198,7 @@ class ProblemsView(DetailedTableView):
     def _problem_count_title(self) -> Line:
         """Format the number of problems for the title, such as `5 problems, worst first`."""
         view = self.state.problems
-        count = len(view.wrong)
+        count = len(view.counted_problems)
         text = counted(count, "problem")
         if not count:
             all_clear = "No active problems" if put_off(view) else "No problems found"
@@ -214,13 +216,13 @@ class ProblemsView(DetailedTableView):
         if not self.name_filter.is_empty:
             return super().empty_text(model)
         snapshot = self.state.snapshot
-        if self._mode is not Shown.ALL and self.state.problems.wrong and snapshot.knows_topics:
+        if self._mode is not Shown.ALL and self.state.problems.counted_problems and snapshot.knows_topics:
             return "No partitions have problems."
         return calm_sentence(snapshot, self.state.problems, elect_key=self.state.hint("elect"))
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the names of the available commands, including the suggested next step for the selected problem."""
-        offered = super().offers() | {"next-tab"}
+        offered = super().offered_commands() | {"next-tab"}
         if self.table.cursor_key is None:
             return offered
         problem = self._selected_problem
@@ -231,7 +233,7 @@ class ProblemsView(DetailedTableView):
         return (
             offered
             | {"open", "elect", *([suggested] if suggested else [])}
-            | helps_at(self.chosen().thing)
+            | helps_at(self.current_selection().thing)
             | snooze
         )
 
@@ -240,7 +242,7 @@ class ProblemsView(DetailedTableView):
             self._mode = _MODES[(_MODES.index(self._mode) + 1) % len(_MODES)]
             self.rebuild_from_start()
         elif name == "put-off" and (problem := self._selected_problem) is not None:
-            self.state.put_off(problem)
+            self.state.snooze(problem)
             if not problem.is_put_off and problem.kind is Kind.UNCLEAN_ELECTION:
                 self.post_message(Say("Dismissed until the next unclean election."))
             elif not problem.is_put_off:
@@ -250,21 +252,21 @@ class ProblemsView(DetailedTableView):
         else:
             super().run_command(name)
 
-    def run_typed(self, name: str, argument: str) -> str:
+    def run_with_argument(self, name: str, argument: str) -> str:
         """Snooze the selected problem for a typed duration and return a confirmation. Other commands go to the
         base class.
         """
         problem = self._selected_problem
         if name != "put-off" or problem is None:
-            return super().run_typed(name, argument)
-        self.state.put_off(problem, _parse_snooze_duration(argument))
+            return super().run_with_argument(name, argument)
+        self.state.snooze(problem, _parse_snooze_duration(argument))
         return f"Snoozed for {safe(argument)}, unless the problem gets worse."
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
         """Open the resource that the selected problem is about, or the selected topic."""
         event.stop()
-        problem, topic = self._selected_problem, self.topic_here()
+        problem, topic = self._selected_problem, self.current_topic()
         if problem is not None:
             self.post_message(Go(place_of(problem)))
         elif topic is not None:
@@ -280,7 +282,7 @@ class ProblemsView(DetailedTableView):
         is_listed = isinstance(self.table.model, listed.ListedRows)
         return self.state.problems.by_key.get(str(key)) if is_listed and key is not None else None
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the broker, group, connector or topic that the row under the cursor is about."""
         problem = self._selected_problem
         location = None if problem is None else place_of(problem)
@@ -290,10 +292,10 @@ class ProblemsView(DetailedTableView):
             and isinstance(location.subject, int)
         ):
             return Selection(thing=BrokerHere(location.subject))
-        resource = thing_at(location, self.picture)
-        return super().chosen() if resource is None else Selection(thing=resource)
+        resource = thing_at(location, self.cluster_state)
+        return super().current_selection() if resource is None else Selection(thing=resource)
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the topic of the row under the cursor, or None if the row is not about a topic."""
         problem, key = self._selected_problem, self.table.cursor_key
         if isinstance(self.table.model, listed.ListedRows):
@@ -301,7 +303,7 @@ class ProblemsView(DetailedTableView):
         name = key[0] if isinstance(key, tuple) else key
         return name if isinstance(name, str) else None
 
-    def looked_at(self) -> Collection[str]:
+    def visible_topics(self) -> Collection[str]:
         """Return the names of the topics in the visible topic or partition rows."""
         model, visible = self.table.model, self.table.visible_rows
         if isinstance(model, topic_problems.TopicProblemRows):

@@ -68,7 +68,7 @@ class QuorumView(TableView):
     def update_view(self) -> None:
         """Refresh the summary and the leader history, and hide the table if there is no quorum to list."""
         snapshot = self.state.snapshot
-        lines = quorum.facts(snapshot, self.state.times, self.state.now(), self.room)
+        lines = quorum.facts(snapshot, self.state.times, self.state.now(), self.available_width)
         has_table = snapshot.quorum is not None or bool(snapshot.controllers)
         is_outage_explained = snapshot.has_no_controller and snapshot.mode is Mode.KRAFT
         if not has_table and not is_outage_explained:
@@ -103,7 +103,7 @@ class QuorumView(TableView):
     def focus_content(self) -> None:
         (self.table if self.table.display else self._summary_panel).focus()
 
-    def history_here(self) -> Place:
+    def history_location(self) -> Place:
         """Return the location of the cluster events."""
         return Place(ScreenName.EVENTS)
 

@@ -53,16 +53,16 @@ class QuotasView(AccessView[Quota]):
         quota = next(
             (candidate for candidate in self.reader.value or () if rows.key_of(candidate) == key), None
         )
-        return QuotaHere(quota) if quota is not None and QuotaHere.knows(quota) else None
+        return QuotaHere(quota) if quota is not None and QuotaHere.is_editable(quota) else None
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the table commands, plus those that add a quota and edit or delete the selected quota."""
         return (
-            super().offers()
+            super().offered_commands()
             | {"add-rule", "add-quota"}
             | (_ROW_COMMANDS if self._selected_quota() else frozenset())
         )
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the quota under the cursor as the selection."""
         return Selection(thing=self._selected_quota(), listed=QuotaHere.kind)

@@ -7,6 +7,7 @@ from typing import Final
 
 from ktui.adapters.changes.reassignments.progress import Moving
 from ktui.adapters.changes.reassignments.throttle import Throttled
+from ktui.aliases import method_aliases
 from ktui.tui.text.formats import UNKNOWN, age, counted, ids, percent, rate, size
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
@@ -26,6 +27,7 @@ COLUMNS: Final = (
 MovedPartition = tuple[str, int]
 
 
+@method_aliases(of="rate_for", take="update")
 class MovePace:
     """A tracker of each reassignment's copy rate in bytes per second, based on the last two polls."""
 
@@ -33,7 +35,7 @@ class MovePace:
         self._before: dict[MovedPartition, tuple[float, int]] = {}
         self._per_s: dict[MovedPartition, float] = {}
 
-    def take(self, seen: Sequence[Moving], now: float) -> None:
+    def update(self, seen: Sequence[Moving], now: float) -> None:
         """Update the copy rates from a new poll.
 
         `now` is the monotonic time in seconds. It is used for reassignments that have no `read_at`.
@@ -51,7 +53,7 @@ class MovePace:
         self._before = samples
         self._per_s = {key: per_s for key, per_s in self._per_s.items() if key in samples}
 
-    def of(self, move: Moving) -> float | None:
+    def rate_for(self, move: Moving) -> float | None:
         """Return the copy rate of a reassignment in bytes per second, or None if it is unknown."""
         return self._per_s.get((move.topic, move.partition))
 
@@ -63,7 +65,7 @@ class MovePace:
 
 def rows(seen: Sequence[Moving], pace: MovePace, marks: Collection[Hashable]) -> list[Row]:
     """Build a table row for each running reassignment."""
-    return [_reassignment_row(move, pace.of(move), marks) for move in seen]
+    return [_reassignment_row(move, pace.rate_for(move), marks) for move in seen]
 
 
 def _reassignment_row(move: Moving, per_s: float | None, marks: Collection[Hashable]) -> Row:

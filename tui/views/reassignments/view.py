@@ -67,19 +67,19 @@ class MovesView(TableView):
             state, self, self._handle_poll_result, _fetch_status, period_s=PERIOD_S
         )
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Show the screen and refresh its data immediately."""
-        self._reader.make_stale()
-        super().show_place(place)
+        self._reader.invalidate()
+        super().show_location(place)
 
     def update_view(self) -> None:
-        self._reader.keep_fresh()
+        self._reader.refresh_if_due()
         super().update_view()
 
     def _handle_poll_result(self) -> None:
         """Update the copy rates after a poll, and redraw if the screen is visible."""
         if self._reassignments is not None and self._reader.error is None:
-            self._copy_rates.take(self._reassignments, self.state.monotonic())
+            self._copy_rates.update(self._reassignments, self.state.monotonic())
         if self.is_shown:
             super().update_view()
 
@@ -93,7 +93,7 @@ class MovesView(TableView):
         """Return the replication throttles, or None if they have not been loaded."""
         return None if self._reader.value is None else self._reader.value[1]
 
-    def _is_there(self, marked: Hashable) -> bool:
+    def _is_mark_valid(self, marked: Hashable) -> bool:
         """Return whether a marked partition is still being reassigned."""
         return self._reassignments is None or any(
             (move.topic, move.partition) == marked for move in self._reassignments
@@ -126,24 +126,26 @@ class MovesView(TableView):
             return "Loading…" if error is None else f"Cannot list reassignments: {safe(str(error))}."
         return "No reassignments are in progress." if self.name_filter.is_empty else super().empty_text(model)
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the names of the commands that apply to the selected row and the current throttles."""
-        offered = super().offers() | {"move"}
+        offered = super().offered_commands() | {"move"}
         if self.table.cursor_key is not None:
             offered |= {"open", "cancel-move"}
         if self._throttles is not None and self._throttles.is_on:
             offered |= {"clear-throttle"}
         return offered
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the marked partitions, or the partition under the cursor if none is marked."""
-        keys = self.shown_marks or ({self.table.cursor_key} if self.table.cursor_key is not None else set())
+        keys = self.effective_marks or (
+            {self.table.cursor_key} if self.table.cursor_key is not None else set()
+        )
         return Selection(
             partitions=by_topic(key for key in keys if isinstance(key, tuple)),
-            is_marked=bool(self.shown_marks),
+            is_marked=bool(self.effective_marks),
         )
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the topic of the row under the cursor, or None if there is no row."""
         key = self.table.cursor_key
         return key[0] if isinstance(key, tuple) else None

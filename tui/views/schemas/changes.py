@@ -22,7 +22,7 @@ NONE_HERE: Final = "No subject is selected."
 async def set_compatibility(app: DialogHost, chosen: Selection) -> None:
     """Open the form that sets the compatibility level of the selected subject."""
     registry, subject = _registry_and_subject(app, chosen)
-    level = await in_thread(lambda: registry.own_rule(subject)) or INHERITED
+    level = await in_thread(lambda: registry.subject_compatibility(subject)) or INHERITED
     fixed_values = {"registry": registry, "subject": subject}
     title = f"Set the compatibility level: {safe(subject)}"
     await fill_in(app, SetCompatibilityOperation(), fixed_values, title, offered={"rule": level})
@@ -37,7 +37,7 @@ async def delete_schema(app: DialogHost, chosen: Selection) -> None:
 
 def _registry_and_subject(app: DialogHost, chosen: Selection) -> tuple[SubjectRegistry, str]:
     """Return a registry client and the selected subject's name. Raises `ConfigError` if either is missing."""
-    settings, subject = app.state.settings, chosen.one(SubjectHere)
+    settings, subject = app.state.settings, chosen.resource_as(SubjectHere)
     if settings.schema_registry is None or subject is None:
         raise ConfigError(NONE_HERE)
     registry = SubjectRegistry(settings.schema_registry, TIMEOUT_S, settings.via, settings.registry_trust)

@@ -143,13 +143,13 @@ class SchemasView(DetailedTableView):
             return
         if self._refreshes != self.state.refreshes:
             self._refreshes = self.state.refreshes
-            self._cache.make_stale()
+            self._cache.invalidate()
         model = self.table.model
         names = model.names if isinstance(model, rows.SubjectRows) else ()
         visible = self.table.visible_rows
         number = None if self._version is None else self._version.number
         seen_schemas = tuple(self.state.schemas_met)
-        self._cache.look_at(
+        self._cache.set_visible(
             ShownSubjects(names[visible.start : visible.stop], self._selected_subject, number, seen_schemas)
         )
 
@@ -157,7 +157,7 @@ class SchemasView(DetailedTableView):
         """Redraw the table and the details after the cache has loaded new data."""
         if self.is_shown:
             self.update_view()
-            self._tell()
+            self._refresh_details()
 
     @property
     def _selected_subject(self) -> str | None:
@@ -171,7 +171,7 @@ class SchemasView(DetailedTableView):
         if cache is None or selected is None:
             return ()
         width = self.size.width - 1  # Leave one column for the scrollbar.
-        wanted = cache.page_wanted()
+        wanted = cache.selected_version()
         page = None if wanted is None else cache.pages.get(wanted)
         if page is not None:
             return rows.page_lines(page, width)
@@ -179,7 +179,7 @@ class SchemasView(DetailedTableView):
 
     # Navigating from a record to its schema
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Show the screen, and either jump to the schema ID in `place` or filter by its subject."""
         self._pending_schema = (
             None if place.aspect is None else (read_schema_id(place.aspect), str(place.subject))
@@ -189,7 +189,7 @@ class SchemasView(DetailedTableView):
             self.state.schemas_met.add(self._pending_schema)
         elif place.subject is not None:
             self.set_filter(str(place.subject))
-        super().show_place(place)
+        super().show_location(place)
 
     def _select_pending_schema(self) -> None:
         """Move the cursor to the requested schema once its subject is known, or report that it was not found.
@@ -229,12 +229,12 @@ class SchemasView(DetailedTableView):
 
     # Commands, title and messages
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the names of the available commands, including those for the selected subject."""
         if self._selected_subject is None:
-            return super().offers()
+            return super().offered_commands()
         return (
-            super().offers()
+            super().offered_commands()
             | _SUBJECT_COMMANDS
             | ({"next-tab"} if len(self._version_numbers()) > 1 else set())
         )
@@ -247,7 +247,7 @@ class SchemasView(DetailedTableView):
             previous = max((number for number in numbers if number < current), default=numbers[-1])
             self._version = SubjectVersion(self._selected_subject, previous)
             self._load_visible_subjects()
-            self._tell()
+            self._refresh_details()
         else:
             super().run_command(name)
 
@@ -256,12 +256,12 @@ class SchemasView(DetailedTableView):
         subject = None if self._cache is None else self._cache.subjects.get(self._selected_subject or "")
         return () if subject is None else subject.versions
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the subject under the cursor and its topic."""
         resource = None if self._selected_subject is None else SubjectHere(self._selected_subject)
-        return replace(super().chosen(), thing=resource)
+        return replace(super().current_selection(), thing=resource)
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the first topic that uses the selected subject, or None if there is none."""
         topics = () if self._selected_subject is None else self._topics_for_subject(self._selected_subject)
         return topics[0] if topics else None

@@ -8,6 +8,7 @@ from typing import Final
 from rich.text import Text
 from textual.widgets.text_area import Location
 
+from ktui.aliases import method_aliases
 from ktui.widgets.forms.form_fields import FieldKind, FieldRow, FieldSpec
 from ktui.widgets.forms.line_input import LineInput
 from ktui.widgets.forms.typed_fields import LinesInput
@@ -90,6 +91,7 @@ def _strip_trailing_comma(text: str) -> str:
     return text.removesuffix(",")
 
 
+@method_aliases(put_back="revert")
 class TightRow(FieldRow):
     """A form row that takes up a line for its hint or error only while it has one."""
 
@@ -112,7 +114,7 @@ class TightRow(FieldRow):
         mark = Run(" ~" if self.value != self.spec.value else "", Tone.ACCENT)
         self._label.show(line(self.spec.label, mark))
 
-    def put_back(self) -> None:
+    def revert(self) -> None:
         """Restore the field's original value."""
         if isinstance(self.field, MarkedLines):
             self.field.load_text(self.spec.value)

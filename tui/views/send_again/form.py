@@ -132,7 +132,7 @@ class SendAgainForm(FormScreen):
             yield ()
             yield (Run("Newer records with this key", Tone.TITLE),)
             for record in self._newer.last:
-                text = one_line(options.beginning_of(record).text, _SIDE_PANEL_WIDTH)
+                text = one_line(options.decode_value_prefix(record).text, _SIDE_PANEL_WIDTH)
                 yield (Run(f"{record.offset:,}  ", Tone.MUTED), Run(text))
 
     async def _poll_newer_records(self) -> None:
@@ -140,7 +140,7 @@ class SendAgainForm(FormScreen):
         known, last_checked = Newer(0, (), is_all=False), self._draft.original
         while True:
             try:
-                known = known.then(await on_feed(self._state.feed, partial(newer_of, record=last_checked)))
+                known = known.merge(await on_feed(self._state.feed, partial(newer_of, record=last_checked)))
                 await self._decoder.prepare(known.last)
             except AdapterError:
                 known = known._replace(is_all=False, end=None)
@@ -156,7 +156,7 @@ class SendAgainForm(FormScreen):
     def _apply_edits(self, values: Mapping[str, str]) -> Edited:
         """Apply the form values to the draft. The result is cached, because it is needed several times per edit."""
         if self._edit_cache is None or self._edit_cache[0] != values:
-            self._edit_cache = values, self._draft.edited(values)
+            self._edit_cache = values, self._draft.apply_edits(values)
         return self._edit_cache[1]
 
     def _validation_errors(self, values: Mapping[str, str]) -> dict[str, str]:
@@ -178,8 +178,8 @@ class SendAgainForm(FormScreen):
         same key.
         """
         edited, state, original = self._apply_edits(values), self._state, self._draft.original
-        readers = at_once(self._consumers.look(state.picture.groups, state.problems))
-        groups = [reader.name for reader in readers.of(edited.topic)]
+        readers = at_once(self._consumers.update(state.picture.groups, state.problems))
+        groups = [reader.name for reader in readers.for_topic(edited.topic)]
         lines = [
             *words.differences(self._draft, edited),
             *words.readers(self._draft, edited, groups, is_complete=readers.is_complete),
@@ -201,7 +201,7 @@ class SendAgainForm(FormScreen):
         """Revert all fields to the original record."""
         for row in self._rows:
             if isinstance(row, TightRow) and not self._sending:
-                row.put_back()
+                row.revert()
 
     def action_new(self) -> None:
         """Close the form and ask for an empty one to produce a new record."""

@@ -21,7 +21,7 @@ NO_RECORD: Final = "No record is selected. To produce a new record, type :produc
 
 async def send_again(app: DialogHost, chosen: Selection) -> None:
     """Open the resend form for the selected record, and report where the new record was written."""
-    selected, settings = chosen.one(RecordHere), app.state.settings
+    selected, settings = chosen.resource_as(RecordHere), app.state.settings
     if selected is None:
         app.refuse(NO_RECORD)
         return

@@ -17,8 +17,8 @@ _SCHEMA_FORMS: Final = frozenset({TextForm.AVRO, TextForm.PROTOBUF, TextForm.JSO
 def schemas_met(record: Record, decoder: Decoder) -> Iterator[tuple[SchemaId, str]]:
     """Yield the ID of each schema that decoded the record's value or key, together with the record's topic."""
     for part in (RecordPart.VALUE, RecordPart.KEY):
-        schema = decoder.schema_of(record, part)
-        if schema is not None and decoder.part_of(record, part).form in _SCHEMA_FORMS:
+        schema = decoder.registry_schema_id(record, part)
+        if schema is not None and decoder.read_part(record, part).form in _SCHEMA_FORMS:
             yield schema, record.topic
 
 
@@ -26,6 +26,6 @@ def schema_place(record: Record | None, decoder: Decoder) -> Place | None:
     """Return the Schemas screen location for the record's value schema, or else its key schema, or None."""
     if record is None:
         return None
-    schemas = (decoder.schema_of(record, part) for part in (RecordPart.VALUE, RecordPart.KEY))
+    schemas = (decoder.registry_schema_id(record, part) for part in (RecordPart.VALUE, RecordPart.KEY))
     schema = next((schema for schema in schemas if schema is not None), None)
     return None if schema is None else Place(ScreenName.SCHEMAS, record.topic, str(schema))

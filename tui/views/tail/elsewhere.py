@@ -53,7 +53,7 @@ def ask_where_else(view: Widget, state: ConsoleState, decoder: Decoder, record: 
 def ways_to_follow(record: Record, decoder: Decoder) -> Iterator[tuple[str, str]]:
     """Yield a label and a filter expression for the record's key, unless it is masked, and for each trace ID."""
     if record.key is not None and not decoder.is_masked(record.topic, RecordPart.KEY, record.headers):
-        decoded = decoder.part_of(record, RecordPart.KEY)
+        decoded = decoder.read_part(record, RecordPart.KEY)
         text = record.key.decode("utf-8", "surrogateescape")
         if decoded.is_by_schema:  # The raw key starts with a schema ID, which differs between topics.
             text = key_text(decoded)

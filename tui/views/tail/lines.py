@@ -15,6 +15,7 @@ from ktui.adapters.records.filters.doubts import doubt_of
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_start import Back, Earliest, Latest, Offset, Since, Start, StartOffsets
 from ktui.adapters.records.tail_view import Counts, TailSnapshot, TailState, Window
+from ktui.aliases import method_aliases
 from ktui.tui.lists.search_words import how_far
 from ktui.tui.text.formats import UNKNOWN, counted, number, rate
 from ktui.tui.text.sanitise import safe
@@ -63,6 +64,13 @@ ABOUT: Final = HelpPage(
 )
 
 
+@method_aliases(
+    fields_of="json_fields",
+    key_of="decode_key",
+    most_key="max_key_width",
+    suits="is_valid_for",
+    time_of="format_time",
+)
 @dataclass
 class TailLook:
     """A formatter that turns records into the aligned lines of the record list.
@@ -81,12 +89,12 @@ class TailLook:
     _judged: int = 0
     """The number of records that the columns were chosen from."""
 
-    def suits(self, times: Times, width: int, now: float) -> bool:
+    def is_valid_for(self, times: Times, width: int, now: float) -> bool:
         """Return whether the lines formatted so far are still correct for these time settings, width and time.
 
         The date matters because today's records are shown without one.
         """
-        is_same_day = times.moment(self.now).date() == times.moment(now).date()
+        is_same_day = times.to_datetime(self.now).date() == times.to_datetime(now).date()
         return is_same_day and (self.times, self.width) == (times, width)
 
     @property
@@ -95,7 +103,7 @@ class TailLook:
         return self.key_width, self.offset_width, self.partition_width, self.columns
 
     @property
-    def most_key(self) -> int:
+    def max_key_width(self) -> int:
         return max(_MIN_KEY_WIDTH, min(36, self.width // 5))
 
     def widen(self, records: Sequence[Record]) -> None:
@@ -103,15 +111,15 @@ class TailLook:
         for record in records:
             self.offset_width = max(self.offset_width, len(f"{record.offset:,}"))
             self.partition_width = max(self.partition_width, len(str(record.partition)))
-            if record.key is not None and self.key_width < self.most_key:
-                key = safe(self.key_of(record).text)
-                self.key_width = min(self.most_key, max(self.key_width, text_width(key)))
+            if record.key is not None and self.key_width < self.max_key_width:
+                key = safe(self.decode_key(record).text)
+                self.key_width = min(self.max_key_width, max(self.key_width, text_width(key)))
         self._fit_columns(records)
 
     def _fit_columns(self, records: Sequence[Record]) -> None:
         """Choose the JSON columns from the records, or only widen them once the choice is final."""
         contents, available = (
-            [self.fields_of(record) for record in records],
+            [self.json_fields(record) for record in records],
             self.width - self._value_column_start,
         )
         if self.columns and self._judged >= _SETTLED_SAMPLE_SIZE:
@@ -120,7 +128,7 @@ class TailLook:
             )
         elif not self.columns or len(records) > self._judged:
             self._judged = len(records)
-            keys = [self.key_of(record).text for record in records]
+            keys = [self.decode_key(record).text for record in records]
             self.columns = chosen(list(zip(keys, contents, strict=True)), available)
 
     @property
@@ -129,14 +137,14 @@ class TailLook:
         widths = (TIME_WIDTH, self.partition_width, self.offset_width, self.key_width)
         return sum(widths) + len(widths) * len(_GAP)
 
-    def fields_of(self, record: Record) -> Mapping[str, object] | None:
+    def json_fields(self, record: Record) -> Mapping[str, object] | None:
         """Return the fields of the record's value with masking applied, or None if it is not a small JSON object."""
         value = record.value
         if value is None or record.cut or len(value) > LARGEST:
             return None
         if self.decoder.is_plain(record.topic, record.headers):
             return fields_of(text_of(value)) if value[:1] == b"{" else None
-        decoded = self.decoder.part_of(record, RecordPart.VALUE)
+        decoded = self.decoder.read_part(record, RecordPart.VALUE)
         fields = fields_of(decoded.text) if decoded.is_json else None
         return (
             {_TYPE_COLUMN: decoded.short_type, **fields}
@@ -153,9 +161,9 @@ class TailLook:
         )  # fmt: skip
         return (Run(_GAP.join(titles), Tone.MUTED),)
 
-    def key_of(self, record: Record) -> Reading:
+    def decode_key(self, record: Record) -> Reading:
         """Decode the record's key. Keys of Kafka's internal records show only their field values, to save space."""
-        decoded = self.decoder.part_of(record, RecordPart.KEY)
+        decoded = self.decoder.read_part(record, RecordPart.KEY)
         if decoded.form is not TextForm.KAFKA:
             return decoded
         return replace(decoded, text=" ".join(map(str, json.loads(decoded.text).values())))
@@ -167,7 +175,7 @@ class TailLook:
         """
         return (
             Run(
-                f"{self.time_of(record):<{TIME_WIDTH}}  {record.partition:<{self.partition_width}}"
+                f"{self.format_time(record):<{TIME_WIDTH}}  {record.partition:<{self.partition_width}}"
                 f"  {record.offset:>{self.offset_width},}  ",
                 Tone.MUTED,
             ),
@@ -176,7 +184,7 @@ class TailLook:
             *self._value_cell(record),
         )
 
-    def time_of(self, record: Record) -> str:
+    def format_time(self, record: Record) -> str:
         """Format the record's timestamp for the time column: to the millisecond if it is from today, otherwise
         with the date.
         """
@@ -184,7 +192,7 @@ class TailLook:
             return UNKNOWN
         seconds = record.timestamp / 1000
         try:
-            record_time, today = self.times.moment(seconds), self.times.moment(self.now)
+            record_time, today = self.times.to_datetime(seconds), self.times.to_datetime(self.now)
         except (ValueError, OverflowError, OSError):
             return UNKNOWN
         if record_time.date() == today.date():
@@ -193,10 +201,10 @@ class TailLook:
 
     def _key_cell(self, record: Record) -> Run:
         """Format the record's key to the width of the key column."""
-        decoded = self.key_of(record)
+        decoded = self.decode_key(record)
         if decoded.form is TextForm.NULL:
             return Run(fit(ABSENT, self.key_width), Tone.MUTED)
-        return Run(fit(one_line(decoded.text, self.most_key), self.key_width), Tone.ACCENT)
+        return Run(fit(one_line(decoded.text, self.max_key_width), self.key_width), Tone.ACCENT)
 
     def _value_cell(self, record: Record) -> Line:
         """Format the record's value as JSON columns or as one line of text, or as a placeholder if it is null
@@ -206,11 +214,11 @@ class TailLook:
             return (Run(ABSENT, Tone.MUTED),)
         if not record.value and not record.cut:
             return (Run(EMPTY, Tone.MUTED),)
-        if self.columns and (content := self.fields_of(record)) is not None:
-            return self.columns.cells(content, self.key_of(record).text)
+        if self.columns and (content := self.json_fields(record)) is not None:
+            return self.columns.cells(content, self.decode_key(record).text)
         if self.decoder.is_plain(record.topic, record.headers) and len(record.value) > _MAX_NUMBER_BYTES:
             return (Run(one_line(start_of(record.value, self.width), self.width)),)
-        decoded = self.decoder.part_of(record, RecordPart.VALUE)
+        decoded = self.decoder.read_part(record, RecordPart.VALUE)
         mark = (_DECODE_WARNING,) if decoded.note and not decoded.is_json else ()
         type_label = (Run(f"{safe(decoded.short_type)} ", Tone.MUTED),) if decoded.type_name else ()
         return (*mark, *type_label, Run(one_line(decoded.text, self.width)))
@@ -224,6 +232,7 @@ def one_line(text: str, most: int) -> str:
     return safe(_LINE_BREAKS.sub(" ", text[: 2 * most]).strip())[: 2 * most]
 
 
+@method_aliases(then="with_window")
 @dataclass
 class RecordLines:
     """The line source of the record list, which formats a window of records on demand and caches the lines."""
@@ -254,7 +263,7 @@ class RecordLines:
             formatted = self._made[number] = self.look.line(record, self.window.get(number - 1))
         return formatted
 
-    def then(self, window: Window) -> RecordLines:
+    def with_window(self, window: Window) -> RecordLines:
         """Return a source for a later window of the same list that shares the cached lines."""
         return RecordLines(window, self.look, self._made)
 
@@ -347,7 +356,7 @@ def _count_segments(
     """Build the status line segments: a summary such as `97 records: last 20 per partition, then live`, and any
     warnings.
     """
-    counts, is_filtered = snapshot.counts, not snapshot.spec.filter.takes_all
+    counts, is_filtered = snapshot.counts, not snapshot.spec.filter.matches_all
     summary = f"{format_count(counts.seen)} record{'s' * (counts.seen != 1)}"
     if is_filtered:
         summary = f"{format_count(counts.matched)} of {summary}"
@@ -444,7 +453,7 @@ def nothing_yet(view: TailSnapshot, key: str) -> str:
     if view.state is not TailState.WAITING or view.counts.behind:
         return "Reading…"
     start = view.spec.start
-    if view.spec.filter.takes_all:
+    if view.spec.filter.matches_all:
         is_empty = isinstance(start, Back | Earliest) and not view.counts.lost
         return f"{'This topic is empty' if is_empty else 'No records yet'}. New records will appear here."
     no_matches = f"No matches in {counted(view.counts.seen, 'record')}"

@@ -99,7 +99,7 @@ class ListAndRecord(Container):
         title = (
             ""
             if record is None
-            else f" {safe(look.key_of(record).text)[:40] or 'record'}  {place}".rstrip() + " "
+            else f" {safe(look.decode_key(record).text)[:40] or 'record'}  {place}".rstrip() + " "
         )
         if self._record.border_title != title:
             self._record.border_title = Content(title)

@@ -49,7 +49,7 @@ def first_start(wanted: Filter, topic: str = "") -> Start:
 
     A search of several topics starts at the beginning, because it would otherwise report false gaps.
     """
-    if is_several(topic) and not wanted.takes_all:
+    if is_several(topic) and not wanted.matches_all:
         return EARLIEST
     return Back(FIRST_BACK if wanted.exact_key is None else SEARCH_BACK)
 

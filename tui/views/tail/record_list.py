@@ -5,6 +5,7 @@ from __future__ import annotations
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_view import TailSnapshot
+from ktui.aliases import method_aliases
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.views.tail.by_schema import schemas_met
 from ktui.tui.views.tail.lines import RecordLines, TailLook, nothing_yet
@@ -14,6 +15,13 @@ from ktui.tui.views.tail.run import EMPTY_WINDOW, identity, number_of
 from ktui.tui.views.tail.search_lines import SearchLook
 
 
+@method_aliases(
+    begin="reset",
+    record_here="cursor_record",
+    record_meant="selected_record",
+    show_in_full="update_record_pane",
+    stand_still="stop_following",
+)
 class RecordList:
     """A controller that shows tail snapshots in the record list and keeps the record pane in step with the cursor."""
 
@@ -30,13 +38,13 @@ class RecordList:
         self.in_full: Record | None = None
         """The record in the record pane, or None if the pane must be redrawn."""
 
-    def begin(self, *, is_search: bool) -> None:
+    def reset(self, *, is_search: bool) -> None:
         """Clear the list for a new topic or for a search of several topics."""
         self._formatter_class = SearchLook if is_search else TailLook
-        self._lines.show_anew(RecordLines(EMPTY_WINDOW, self._reset_formatter()))
+        self._lines.restart_with(RecordLines(EMPTY_WINDOW, self._reset_formatter()))
 
     @property
-    def record_here(self) -> Record | None:
+    def cursor_record(self) -> Record | None:
         """Return the record under the cursor, or None if there is none."""
         shown, number = self._lines.shown, self._lines.cursor
         if number is None or not isinstance(shown, RecordLines):
@@ -44,23 +52,23 @@ class RecordList:
         return shown.window.get(number)
 
     @property
-    def record_meant(self) -> Record | None:
+    def selected_record(self) -> Record | None:
         """Return the record that commands act on.
 
         While following, this is the record in the record pane, even if newer ones have arrived.
         """
         is_held = self._lines.is_following and self._panes.shows_record
-        return (self.in_full if is_held else None) or self.record_here
+        return (self.in_full if is_held else None) or self.cursor_record
 
     @property
     def has_newer(self) -> bool:
         """Return whether the list is following and has moved past the record in the record pane."""
-        current, shown = self.record_here if self._lines.is_following else None, self.in_full
+        current, shown = self.cursor_record if self._lines.is_following else None, self.in_full
         return current is not None and (shown is None or identity(current) != identity(shown))
 
-    def show_in_full(self) -> None:
+    def update_record_pane(self) -> None:
         """Show the record under the cursor in the record pane. While following, that is the newest record."""
-        record, window = self.record_here, getattr(self._lines.shown, "window", EMPTY_WINDOW)
+        record, window = self.cursor_record, getattr(self._lines.shown, "window", EMPTY_WINDOW)
         self.in_full, state = record, self._state
         position = place_of((self._lines.cursor or 0) - window.first + 1, len(window))
         # The list grows faster than the position is redrawn.
@@ -68,9 +76,9 @@ class RecordList:
         self._panes.show_record(record, position, RecordLook(self._decoder, state.times), state.now())
         state.schemas_met.update(schemas_met(record, self._decoder) if record is not None else ())
 
-    def stand_still(self, view: TailSnapshot | None) -> None:
+    def stop_following(self, view: TailSnapshot | None) -> None:
         """Stop following new records, and put the cursor on the selected record."""
-        record = self.record_meant if self._lines.is_following else None
+        record = self.selected_record if self._lines.is_following else None
         number = None if view is None or record is None else number_of(view, record)
         self._lines.follow(False)
         if number is not None:
@@ -80,7 +88,9 @@ class RecordList:
     def is_outdated(self) -> bool:
         """Return whether the lines must be formatted again because the width, time settings or date changed."""
         formatter, state = self.look, self._state
-        return formatter is not None and not formatter.suits(state.times, self._panes.line_width, state.now())
+        return formatter is not None and not formatter.is_valid_for(
+            state.times, self._panes.line_width, state.now()
+        )
 
     def show(self, view: TailSnapshot) -> None:
         """Show the records of a tail snapshot, reusing the formatted lines if the filter and layout are unchanged."""
@@ -89,14 +99,14 @@ class RecordList:
         layout = formatter.layout
         formatter.widen(window.between(window.end - max(1, lines.size.height), window.end))
         if isinstance(formatter, SearchLook):
-            formatter.make_room_for(view)
+            formatter.widen_topic_column(view)
         self._panes.show_heading(formatter.heading() if len(window) else ())
         lines.empty_text = nothing_yet(view, self._state.key("from"))
         shown = lines.shown
         if self.revision != view.filter_revision:
             self._replace_list(view, formatter)
         elif isinstance(shown, RecordLines) and shown.look is formatter and layout == formatter.layout:
-            lines.show(shown.then(window))
+            lines.show(shown.with_window(window))
         else:
             lines.show(RecordLines(window, formatter))
         self.revision = view.filter_revision
@@ -105,9 +115,9 @@ class RecordList:
         """Show the results of a new filter, keeping the cursor on its record if that record is still listed."""
         source = RecordLines(snapshot.window, formatter)
         if self._lines.is_following:
-            self._lines.show_anew(source)
+            self._lines.restart_with(source)
             return
-        current = self.record_here
+        current = self.cursor_record
         number = None if current is None else number_of(snapshot, current)
         self._lines.show(source, cursor=snapshot.window.end if number is None else number)
 

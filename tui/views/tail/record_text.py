@@ -13,6 +13,7 @@ from ktui.adapters.records.decoding.json_text import is_json, laid_out
 from ktui.adapters.records.decoding.plain import hex_lines, possible_forms, read_as
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_view import TailSnapshot
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.text.formats import age, counted, size_in_words
 from ktui.tui.text.sanitise import safe
@@ -58,6 +59,7 @@ class ValueMode(StrEnum):
     HEX = "hex"
 
 
+@method_aliases(beginning_of="decode_value_prefix", key_of="decode_key", value_of="decode_value")
 @frozen
 class RecordLook:
     """The decoder and options for displaying one record. `most_bytes` limits how much of the value is shown."""
@@ -68,16 +70,16 @@ class RecordLook:
     most_bytes: int = FIRST_BYTES
     width: int = 80
 
-    def value_of(self, record: Record) -> Reading:
+    def decode_value(self, record: Record) -> Reading:
         """Decode the record's whole value."""
-        return self.decoder.part_of(record, RecordPart.VALUE)
+        return self.decoder.read_part(record, RecordPart.VALUE)
 
-    def beginning_of(self, record: Record) -> Reading:
+    def decode_value_prefix(self, record: Record) -> Reading:
         """Decode only as much of the value as is displayed, which is fast even for a large value."""
-        return self.decoder.part_of(record, RecordPart.VALUE, self.most_bytes)
+        return self.decoder.read_part(record, RecordPart.VALUE, self.most_bytes)
 
-    def key_of(self, record: Record) -> Reading:
-        return self.decoder.part_of(record, RecordPart.KEY)
+    def decode_key(self, record: Record) -> Reading:
+        return self.decoder.read_part(record, RecordPart.KEY)
 
 
 def record_title(record: Record) -> Line:
@@ -98,13 +100,13 @@ def record_lines(record: Record, look: RecordLook, why: str) -> tuple[Line, ...]
 
 def lines_beside(record: Record, look: RecordLook, now: float) -> tuple[Line, ...]:
     """Return the lines for the pane beside the list: time, partition, offset, size, the first headers and the value."""
-    headers = look.decoder.headers_of(record)[:_MAX_PANE_HEADERS]
+    headers = look.decoder.masked_headers(record)[:_MAX_PANE_HEADERS]
     lines = [
         (_label("time"), *_timestamp_and_age(record, look, now)),
         (_label("partition"), Run(str(record.partition)), *_offset_and_size(record)),
         *((_label(name), Run(_header_text(name, content or b""))) for name, content in headers),
         (),
-        *_value_lines(record, look.beginning_of(record), look),
+        *_value_lines(record, look.decode_value_prefix(record), look),
     ]
     return tuple(piece for line in lines for piece in _hard_wrap(line, look.width))
 
@@ -114,7 +116,7 @@ def lines_below(record: Record, look: RecordLook, now: float, height: int) -> tu
 
     JSON gets one line per field only if that fits in `height`.
     """
-    text = _truncate(look.beginning_of(record).text, _MAX_BELOW_CHARS)
+    text = _truncate(look.decode_value_prefix(record).text, _MAX_BELOW_CHARS)
     parts = laid_out(text) if is_json(text) else [" ".join(text.split())]
     if len(parts) >= height:
         parts = [" ".join(part.strip() for part in parts)]
@@ -159,13 +161,13 @@ def _page_lines(record: Record, options: RecordLook, partition_reason: str) -> I
     yield _labelled_line("size", f"{size_in_words(record.size)} (key, value and headers)")
     yield _labelled_line("partition", partition_reason)
     yield ()
-    key = options.key_of(record)
+    key = options.decode_key(record)
     yield _section_heading("key", key, record.key)
     yield from _plain_text_lines(_truncate(key.text, options.most_bytes), key)
     yield from _alternative_decodings(record.key, key)
     yield ()
-    yield from _header_lines(options.decoder.headers_of(record))
-    value = options.beginning_of(record)
+    yield from _header_lines(options.decoder.masked_headers(record))
+    value = options.decode_value_prefix(record)
     yield (*_section_heading("value", value, record.value), *_mode_selector(options, value))
     yield from _value_lines(record, value, options)
 
@@ -216,7 +218,7 @@ def _format_timestamp(record: Record, times: Times) -> str:
     if record.timestamp < 0:
         return "none"
     try:
-        record_time = times.moment(record.timestamp // 1000)
+        record_time = times.to_datetime(record.timestamp // 1000)
     except (ValueError, OverflowError, OSError):
         return f"{record.timestamp:,} ms since 1970"
     return f"{record_time:%Y-%m-%d %H:%M:%S}.{record.timestamp % 1000:03d} {record_time:%Z}"
@@ -357,7 +359,7 @@ def _hard_wrap_runs(line: Line, width: int) -> Sequence[Line]:
 
 def copied_value(record: Record, look: RecordLook) -> str:
     """Return the record's whole value as text in the current display mode."""
-    value = look.value_of(record)
+    value = look.decode_value(record)
     if look.mode is ValueMode.HEX and value.shows_bytes:
         return (record.value or b"").hex(" ")
     if look.mode is ValueMode.PRETTY and (value.is_json or is_json(value.text)):

@@ -126,7 +126,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         is open.
         """
         self._header.show(segments(self._state.snapshot, self._state.surroundings()))
-        self._tabs.follow(self._state, {screen.name for screen in NUMBERED}, (Place(ScreenName.TAIL),))
+        self._tabs.update_tabs(self._state, {screen.name for screen in NUMBERED}, (Place(ScreenName.TAIL),))
 
     @on(ScreenTabs.Chosen)
     def _close_for_tab(self) -> None:
@@ -157,7 +157,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         """Switch to the next display mode of the value, skipping hex if the raw bytes cannot be shown."""
         modes = list(ValueMode)
         next_mode = modes[(modes.index(self._display_options.mode) + 1) % len(modes)]
-        if next_mode is ValueMode.HEX and not self._display_options.value_of(self.record).shows_bytes:
+        if next_mode is ValueMode.HEX and not self._display_options.decode_value(self.record).shows_bytes:
             next_mode = ValueMode.PRETTY
         self._display_options = replace(self._display_options, mode=next_mode)
         self._draw_record()
@@ -186,7 +186,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
     async def _fetch_and_show(self, step: int) -> None:
         """Fetch and show the previous (-1) or next (1) record in the partition, or the current one untruncated (0)."""
         current = self.record
-        found = await self._run.around(current, before=int(step < 0), after=int(step > 0))
+        found = await self._run.fetch_around(current, before=int(step < 0), after=int(step > 0))
         matching = [
             record
             for record in found
@@ -247,7 +247,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         """Export the record to a file, after fetching it in full if it was truncated."""
         record = self.record
         if record.cut:
-            found = await self._run.around(record)
+            found = await self._run.fetch_around(record)
             record = found[0] if found else record
         name = f"{record.topic}-{record.partition}-{record.offset}"
         self._remark = await export([record], name, self._decoder, self._state.now())

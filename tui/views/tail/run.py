@@ -14,6 +14,7 @@ from ktui.adapters.records.search.topics import is_several
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Back, Start, StartOffsets
 from ktui.adapters.records.tail_view import TailSnapshot
+from ktui.aliases import method_aliases
 from ktui.tui.console.feed import FeedPort
 
 if TYPE_CHECKING:
@@ -26,6 +27,7 @@ OUT_OF_SIGHT_S: Final = 60.0
 EMPTY_WINDOW: Final = TailSnapshot(TailSpec("")).window
 
 
+@method_aliases(around="fetch_around", want="update_spec")
 class TailRun:
     """A handle to a tail on the feed's thread, which holds the tail's newest snapshot for the screen.
 
@@ -92,7 +94,7 @@ class TailRun:
         self._is_wake_pending = False
         return self._newest
 
-    def want(self, spec: TailSpec) -> None:
+    def update_spec(self, spec: TailSpec) -> None:
         """Apply a new spec to the tail. If the tail is still starting, the spec is applied once it runs."""
         self.spec = spec
         if self._running is not None:
@@ -104,7 +106,7 @@ class TailRun:
         if self._running is not None:
             self._running.stop()
 
-    async def around(self, record: Record, *, before: int = 0, after: int = 0) -> tuple[Record, ...]:
+    async def fetch_around(self, record: Record, *, before: int = 0, after: int = 0) -> tuple[Record, ...]:
         """Fetch a record and its neighbours in the partition, untruncated.
 
         Raises `AdapterError` if the fetch fails, or `TimeoutError` if it takes too long.

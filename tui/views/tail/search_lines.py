@@ -8,6 +8,7 @@ from typing import Final
 
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_view import TailSnapshot, TailState
+from ktui.aliases import method_aliases
 from ktui.tui.lists.search_words import SINCE_WIDTH, estimate, partitions_searched, time_since, where_found
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.tail.lines import TIME_WIDTH, TailLook
@@ -19,6 +20,7 @@ _OFFSET_MIN_WIDTH: Final = 110
 """The line width from which the partition and offset are shown. The record pane always shows them."""
 
 
+@method_aliases(make_room_for="widen_topic_column")
 @dataclass
 class SearchLook(TailLook):
     """A line formatter for multi-topic searches, which adds the topic and the time since the previous record.
@@ -32,7 +34,7 @@ class SearchLook(TailLook):
     def layout(self) -> tuple[object, ...]:
         return (*super().layout, self.topic_width)
 
-    def make_room_for(self, view: TailSnapshot) -> None:
+    def widen_topic_column(self, view: TailSnapshot) -> None:
         """Widen the topic column to fit the topics that have matches, up to a quarter of the line."""
         longest = max((len(topic.spec.topic) for topic in view.topics if topic.counts.matched), default=0)
         self.topic_width = max(self.topic_width, min(longest, self.width // 4))
@@ -56,7 +58,7 @@ class SearchLook(TailLook):
         if since.startswith("-"):  # While following, records are listed in arrival order.
             since = "earlier"
         return (
-            Run(f"{self.time_of(record):<{TIME_WIDTH}}  {since:>{SINCE_WIDTH}}  ", Tone.MUTED),
+            Run(f"{self.format_time(record):<{TIME_WIDTH}}  {since:>{SINCE_WIDTH}}  ", Tone.MUTED),
             Run(f"{fit(cut_start(safe(record.topic), self.topic_width), self.topic_width)}  "),
             Run(self._partition_and_offset(str(record.partition), f"{record.offset:,}"), Tone.MUTED),
             self._key_cell(record),
@@ -89,7 +91,7 @@ def outlook(view: TailSnapshot | None, stop_key: str) -> tuple[Line, ...]:
         for progress in topic.places
         if progress.is_read and progress.trouble and view.stopped is None
     ][:1]
-    if not view.spec.filter.takes_all and (estimate_text := estimate(view)) is not None:
+    if not view.spec.filter.matches_all and (estimate_text := estimate(view)) is not None:
         return (
             (Run(f"{estimate_text[0].upper()}{estimate_text[1:]}. Press {stop_key} to stop.", Tone.ACCENT),),
             *errors,

@@ -99,7 +99,7 @@ class TailView(View):
 
     # Starting and stopping the tail
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Show the screen, and start a new tail if `place` differs from the last location.
 
         A tail that was stopped in the background is restarted if it was only following the newest records.
@@ -112,7 +112,7 @@ class TailView(View):
         elif self.away and self._run and self.lines.is_following and shows_newest(self._run.spec):
             self._start_tail(self._run.spec)
         self._panes.fit(self.app.size)
-        super().show_place(place)
+        super().show_location(place)
         self._pacing.draw_now()
 
     def hide(self) -> None:
@@ -141,7 +141,7 @@ class TailView(View):
         record_filter = self._parse_filter(text)
         self._topic, self._filter_text = topic, text if record_filter is not None else ""
         self._start_location, self._is_changed_since = location, False
-        self._list.begin(is_search=is_several(topic))
+        self._list.reset(is_search=is_several(topic))
         record_filter = record_filter or EVERYTHING
         self.lines.stands_on_first = bool(location.start)
         start = self._parse_start(location.start) if location.start else first_start(record_filter, topic)
@@ -177,13 +177,13 @@ class TailView(View):
         """Schedule a redraw for a new snapshot of the current tail, unless the view is hidden or paused."""
         event.stop()
         if event.run is self._run and self.is_shown and not self.state.is_paused:
-            self._pacing.ask()
+            self._pacing.request_draw()
 
     def _schema_loaded(self) -> None:
         """Discard the formatted lines and schedule a redraw, because a new schema may change how records look."""
         self._list.look = self._list.revision = self._list.in_full = None
         if self.is_shown:
-            self._pacing.ask()
+            self._pacing.request_draw()
 
     def _draw(self) -> bool:
         """Draw the newest snapshot, and return whether all the visible lines were replaced."""
@@ -199,7 +199,7 @@ class TailView(View):
         has_ended = snapshot is not None and snapshot.state is TailState.ENDED
         # Otherwise `tick` updates the pane.
         if has_ended or not (self.lines.is_following and self._list.in_full):
-            self._list.show_in_full()
+            self._list.update_record_pane()
         return self.lines.is_racing
 
     def _update_footer(self) -> None:
@@ -207,7 +207,9 @@ class TailView(View):
         snapshot, run = self._tail, self._run
         key = self.state.key("from")
         self._counts.show(
-            tail_lines.counts_line(snapshot, width=self.room, key=key) if snapshot is not None else ()
+            tail_lines.counts_line(snapshot, width=self.available_width, key=key)
+            if snapshot is not None
+            else ()
         )
         lines = tail_lines.end_lines(snapshot, self.away or (run.failure if run is not None else None))
         lines = (*search_lines.outlook(snapshot, self.state.key("stop-reading")), *lines)
@@ -243,12 +245,12 @@ class TailView(View):
             super().update_view()
         if self._list.has_newer:
             # Only for a newer record, or the changing age would redraw an idle screen.
-            self._list.show_in_full()
+            self._list.update_record_pane()
 
     # Title, commands and selection
 
     def title(self) -> Line:
-        masked = any(self.decoder.is_masked(self.topic_here() or "", part) for part in RecordPart)
+        masked = any(self.decoder.is_masked(self.current_topic() or "", part) for part in RecordPart)
         title = tail_lines.title(self._topic, self._tail, self._filter_text, is_masked=masked)
         return (*title, *search_lines.extent(self._tail))
 
@@ -264,18 +266,18 @@ class TailView(View):
         )
         return (remark,)
 
-    def first_keys(self) -> Mapping[str, str]:
+    def priority_keys(self) -> Mapping[str, str]:
         """Return the key bar's labels, with `produce` labelled "resend" while a record is selected."""
         return self.KEYS if self._selected_record() is None else {**self.KEYS, "produce": "resend"}
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the names of the commands that apply to the tail's state and the selected record."""
         offered = {"follow", "filter", "from", "budget", "export"}
         if self.lines.cursor is not None:
             offered |= {"open", "copy", "find-elsewhere", "send-again"}
         if self._tail is not None and self._tail.state is not TailState.ENDED:
             offered.add("stop-reading")
-        if self.leads("schema-here") is not None:
+        if self.location_for_command("schema-here") is not None:
             offered.add("schema-here")
         if self._tail is not None and self._tail.spec.filter.exact_key is not None:
             offered.add("all-partitions")
@@ -288,18 +290,20 @@ class TailView(View):
             case "stop-reading" if self._run is not None:
                 self._run.stop()
                 self._is_changed_since = True
-            case "find-elsewhere" if (selected := self.chosen().one(RecordHere)) is not None:
-                self._list.stand_still(self._tail)
+            case "find-elsewhere" if (
+                selected := self.current_selection().resource_as(RecordHere)
+            ) is not None:
+                self._list.stop_following(self._tail)
                 ask_where_else(self, self.state, self.decoder, selected.record)
             case "begin" if self._is_changed_since:
                 self._open_location(self._start_location)
             case "all-partitions" if self._run is not None and self._tail is not None:
                 reads_all = not self._tail.spec.reads_all_partitions
-                self._run.want(replace(self._run.spec, reads_all_partitions=reads_all))
+                self._run.update_spec(replace(self._run.spec, reads_all_partitions=reads_all))
             case "export" if self._tail is not None:
                 self.run_worker(self._export(self._tail), group="export", exclusive=True, exit_on_error=False)
 
-    def run_typed(self, name: str, argument: str) -> str:
+    def run_with_argument(self, name: str, argument: str) -> str:
         """Change the start position (`:from`) or the rate limit (`:rate-limit`), and return a confirmation.
 
         Raises `NotUnderstood` if no topic is open or the argument is invalid.
@@ -313,7 +317,7 @@ class TailView(View):
                 raise NotUnderstood(str(error)) from None
             self.lines.follow()
             self.away = None
-            self._run.want(self._run.spec.beginning_at(start))
+            self._run.update_spec(self._run.spec.beginning_at(start))
             return f"Reading from {start}."
         return self._set_rate_limit(budget_of(argument))
 
@@ -327,7 +331,7 @@ class TailView(View):
     def _set_rate_limit(self, limit: int | None) -> str:
         """Set the rate limit in bytes per second, or remove it if None, and return a confirmation."""
         if self._run is not None:
-            self._run.want(replace(self._run.spec, bytes_per_s=limit))
+            self._run.update_spec(replace(self._run.spec, bytes_per_s=limit))
         return tail_lines.budget_sentence(limit)
 
     def _toggle_following(self) -> None:
@@ -337,31 +341,31 @@ class TailView(View):
             self._start_tail(replace(run.spec, start=resumed(snapshot)))
             self.lines.follow()
         elif self.lines.is_following:
-            self._list.stand_still(snapshot)
+            self._list.stop_following(snapshot)
         else:
             self.lines.follow()
         super().update_view()  # Otherwise the title would update one frame after the lines.
 
-    def looked_at(self) -> Collection[str]:
+    def visible_topics(self) -> Collection[str]:
         """Return the current topic as a set, which is empty if there is none."""
-        return {self.topic_here() or ""} - {""}
+        return {self.current_topic() or ""} - {""}
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the tailed topic, or the selected record's topic in a search of several topics."""
         if not is_several(self._topic):
             return self._topic
         record = self._command_record or self._selected_record()
         return None if record is None else record.topic
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the selected record and its topic, or only the topic if no record is selected."""
         record = self._command_record or self._selected_record()
         if record is not None:
             return Selection((record.topic,), thing=RecordHere(record))
         is_read = self._tail is not None and self._tail.state in (TailState.WAITING, TailState.ENDED)
-        return replace(super().chosen(), listed="" if is_read else RecordHere.kind)
+        return replace(super().current_selection(), listed="" if is_read else RecordHere.kind)
 
-    def leads(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Place | None:
         """Return the location of the selected record's schema for `schema-here`, or None for any other command."""
         return schema_place(self._selected_record(), self.decoder) if command == "schema-here" else None
 
@@ -371,7 +375,7 @@ class TailView(View):
     def filter_text(self) -> str:
         return self._filter_text
 
-    def try_filter(self, text: str) -> None:
+    def preview_filter(self, text: str) -> None:
         """Validate a filter while it is being typed and show any error, without applying it."""
         self._parse_filter(text)
         self.show_title()
@@ -381,20 +385,20 @@ class TailView(View):
         record_filter = self._parse_filter(text)
         if record_filter is not None and text != self._filter_text and self._run is not None:
             self._filter_text, self._is_changed_since = text, True
-            self._run.want(filtered_anew(self._run.spec, record_filter))
+            self._run.update_spec(filtered_anew(self._run.spec, record_filter))
         super().update_view()
 
     # Records
 
     def _selected_record(self) -> Record | None:
-        return self._list.record_meant
+        return self._list.selected_record
 
     @on(TailLines.Moved)
     def _cursor_moved(self, event: TailLines.Moved) -> None:
         """Update the title and the record pane after the cursor has moved."""
         event.stop()
         super().update_view()
-        self._list.show_in_full()
+        self._list.update_record_pane()
 
     @on(TailLines.Opened)
     def _open_record(self, event: TailLines.Opened) -> None:
@@ -402,7 +406,7 @@ class TailView(View):
         event.stop()
         record, run = self._selected_record(), self._run
         if record is not None and run is not None:
-            self._list.stand_still(self._tail)
+            self._list.stop_following(self._tail)
             self.app.push_screen(
                 RecordScreen(self.state, self.decoder, run, record, self._tail), self._record_page_closed
             )
@@ -416,7 +420,7 @@ class TailView(View):
             finally:
                 self._command_record = None
 
-    def copied_text(self) -> str | None:
+    def clipboard_text(self) -> str | None:
         """Return the selected record's value for the clipboard, or None if there is none or it is too large."""
         record = self._selected_record()
         if record is not None and record.size <= MOST_COPIED:

@@ -68,8 +68,8 @@ class DeadLetterNote:
             return f"dead letters from connector {safe(connector.key)}"
         if topic != self._topic:
             self._topic = topic
-            self._source_reader.make_stale()
+            self._source_reader.invalidate()
         if is_worth_a_look(topic) and self._state.player is None:
-            self._source_reader.keep_fresh()
+            self._source_reader.refresh_if_due()
         checked_topic, writer = self._source_reader.value or ("", None)
         return topic_words(topic, writer if checked_topic == topic else None)

@@ -11,6 +11,7 @@ from textual.widget import Widget
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError
+from ktui.aliases import method_aliases
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.views.fresh_reader import FreshReader
 
@@ -22,6 +23,7 @@ PERIOD_S: Final = 5.0
 PATIENCE_S: Final = 4.0
 
 
+@method_aliases(forget="reset")
 class DetailsReader:
     """A poller for the offsets and configs of the displayed topic.
 
@@ -33,7 +35,7 @@ class DetailsReader:
         self._reader: FreshReader[TopicDetails] | None = None
         self._topic: Topic
 
-    def forget(self) -> None:
+    def reset(self) -> None:
         """Discard the loaded details, because a different topic is being shown."""
         self._reader = None
 
@@ -59,7 +61,7 @@ class DetailsReader:
         if self._reader is None or self._topic.id != topic.id:
             self._reader = self._create_reader(self._fetch_details)
         self._topic = topic
-        self._reader.keep_fresh()
+        self._reader.refresh_if_due()
 
     async def _fetch_details(self, cluster: Cluster) -> TopicDetails:
         from ktui.adapters.polling.topic_details import fetch_topic_details

@@ -67,8 +67,8 @@ class HistorySearch:
         entries: list[tuple[float, int]] = []
         start = 0
         for part in group.parts:
-            if part.names_topic(self._topic):
-                rows: Sequence[int] = part.rows_of(self._topic) if isinstance(part, Changes) else (0,)
+            if part.has_topic(self._topic):
+                rows: Sequence[int] = part.rows_for_topic(self._topic) if isinstance(part, Changes) else (0,)
                 entries.extend(
                     (part.at, start + row) for row in rows if self._matches_filter(group, start + row)
                 )

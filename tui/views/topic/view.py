@@ -69,10 +69,10 @@ class TopicView(TabbedView):
         """Return the displayed topic from the current snapshot, or None if it does not exist."""
         return self.state.snapshot.topics.get(self.subject)
 
-    def begin(self, subject: str) -> None:
+    def set_subject(self, subject: str) -> None:
         """Switch to the topic `subject`, and reset the loaded details and every tab."""
-        super().begin(subject)
-        self._details.forget()
+        super().set_subject(subject)
+        self._details.reset()
         for tab in self._tabs.values():
             tab.begin(subject)
 
@@ -81,7 +81,7 @@ class TopicView(TabbedView):
         topic = self._topic
         if topic is not None and self.is_shown:
             self._details.keep_fresh(topic)
-        renderer = RateLook(self.state.rates, OF_CLUSTER.at(self.room))
+        renderer = RateLook(self.state.rates, OF_CLUSTER.at(self.available_width))
         lines = facts(self.state.snapshot, topic, renderer) if topic is not None else ()
         self.show_facts(lines and (*lines, *self._dead_letters.lines(self.subject)))
         self._active_tab.draw(topic)
@@ -112,13 +112,13 @@ class TopicView(TabbedView):
         """Return the note that describes the active tab's filter."""
         return self._active_tab.name_filter.remark
 
-    def first_keys(self) -> Mapping[str, str]:
+    def priority_keys(self) -> Mapping[str, str]:
         """Return the key bar's labels, which include the schema command if a Schema Registry is configured."""
         if self.state.settings.schema_registry is None:
             return self.KEYS
         return {name: BY_NAME[name].title for name in ("open", "next-tab", "tail-here", "schema-here")}
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the names of the commands that apply to the topic and the active tab."""
         offered = {"next-tab", "copy", "schema-here", *self._active_tab.offers()}
         if self._active_tab.HAS_FILTER:
@@ -159,7 +159,7 @@ class TopicView(TabbedView):
         self._active_tab.marks = marks
         self.update_view()
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the active tab's selection, or an empty selection if the topic does not exist."""
         return self._active_tab.chosen() if self._topic is not None else Selection()
 
@@ -177,11 +177,11 @@ class TopicView(TabbedView):
         event.stop()
         self._active_tab.open_row()
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the name of the displayed topic."""
         return self.subject
 
-    def looked_at(self) -> Collection[str]:
+    def visible_topics(self) -> Collection[str]:
         """Return the name of the displayed topic as a set."""
         return {self.subject}
 

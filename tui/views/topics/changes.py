@@ -64,7 +64,7 @@ async def _run_create_form(
     created = submitted["name"].strip()
     state.refresh()
     app.say(" ".join((form.outcome.sentence, *form.outcome.notes)))
-    app.opens_no_more()
+    app.release_keys()
     inputs_before = app.inputs
     await _wait_for_topic(state, created)
     if app.inputs == inputs_before:  # Do not switch screens on a user who has moved on.
@@ -102,7 +102,7 @@ async def delete(app: DialogHost, chosen: Selection) -> None:
         return
     state = app.state
     if len(names) > 1:
-        change = DeleteTopicsOperation().asked(chosen.values)
+        change = DeleteTopicsOperation().build_change(chosen.values)
         dialog = ChangeDialog(state, change, f"Delete {len(names)} topics", action="Delete all")
     elif state.newest.is_loaded and state.newest.topics.get(names[0]) is None:
         app.refuse(f"Topic {names[0]} does not exist in this cluster.")
@@ -160,7 +160,7 @@ async def edit_config(app: DialogHost, chosen: Selection) -> None:
 
 def _config_owners(chosen: Selection) -> tuple[ConfigOwner, ...]:
     """Return the resources whose configs are to be edited: the selected broker, or else the selected topics."""
-    if (broker := chosen.one(BrokerHere)) is not None:
+    if (broker := chosen.resource_as(BrokerHere)) is not None:
         return (ConfigOwner.broker(broker.id),)
     return tuple(map(ConfigOwner.topic, chosen.topics))
 

@@ -59,10 +59,10 @@ class TopicChoice(TopicsView):
         self._is_exact_name = False
         """Whether the filter is the full name of a topic that has not been opened yet."""
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Show the picker, and discard the previous sort state and record filter."""
         self._is_by_rate, self._record_filter, self._is_exact_name = False, "", False
-        super().show_place(place)
+        super().show_location(place)
 
     def build(self) -> Steps[RowModel]:
         """Build the table model, keeping the row order fixed once it is based on known rates."""
@@ -70,23 +70,23 @@ class TopicChoice(TopicsView):
             self._order.hold()
         return super().build()
 
-    def try_filter(self, text: str) -> None:
+    def preview_filter(self, text: str) -> None:
         """Filter the topics by the first word of `text` while it is being typed."""
         self._record_filter, self._is_exact_name = "", False
         super().set_filter(text.strip().partition(" ")[0])
 
-    def keep_filter(self, text: str) -> None:
+    def retain_filter(self, text: str) -> None:
         """Keep the typed filter without opening a topic."""
-        self.try_filter(text)
+        self.preview_filter(text)
 
     def set_filter(self, text: str) -> None:
         """Apply a submitted filter. A full topic name opens that topic, and any text after the name is searched for."""
-        self.try_filter(text)
+        self.preview_filter(text)
         self._record_filter = tail_filter(text.strip().partition(" ")[2])
         self._is_exact_name = self.state.snapshot.topics.get(self.filter_text) is not None
         self.rebuild_from_start()
 
-    def first_order(self, topics: TopicMap) -> str:
+    def default_sort_column(self, topics: TopicMap) -> str:
         """Return the message rate as the initial sort column, even if there are too many topics to list.
 
         A user who wants a quiet topic knows its name.
@@ -125,7 +125,7 @@ class TopicChoice(TopicsView):
 
     def _search_if_unique(self) -> None:
         """Start the search if exactly one topic matches. Otherwise the user must pick a row with `enter`."""
-        topic = self.topic_here()
+        topic = self.current_topic()
         if topic is not None and self.table.model.count == 1:
             self._open_records(topic)
 
@@ -134,15 +134,15 @@ class TopicChoice(TopicsView):
         record_filter, self._record_filter, self._is_exact_name = self._record_filter, "", False
         self.post_message(Go(Place(ScreenName.TAIL, topic, record_filter or None)))
 
-    def leads(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Place | None:
         """Return the location that `command` opens, adding the typed record filter to `tail-here`."""
         if command == "tail-here" and self._record_filter:
-            return Place(ScreenName.TAIL, self.topic_here(), self._record_filter)
-        return super().leads(command)
+            return Place(ScreenName.TAIL, self.current_topic(), self._record_filter)
+        return super().location_for_command(command)
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return only the commands that help to find and pick a topic."""
-        return super().offers() & {"open", "filter", "sort", "reverse", "internal", "copy"}
+        return super().offered_commands() & {"open", "filter", "sort", "reverse", "internal", "copy"}
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

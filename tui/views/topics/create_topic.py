@@ -119,7 +119,7 @@ class CreateTopicForm(FormScreen):
         """Return the preview: help for the config under the cursor, or warnings and the equivalent shell command."""
         field = self.focused
         if isinstance(field, LinesInput):
-            help_text = about(field.line_here.partition("=")[0].strip(), self._known)
+            help_text = about(field.text_before_cursor.partition("=")[0].strip(), self._known)
             if help_text:
                 return help_text
         command = self._shell_command(values)
@@ -129,7 +129,7 @@ class CreateTopicForm(FormScreen):
         if len(command) > max_length:
             command = f"{command[:max_length]}…"
         snapshot = self._state.newest
-        states = BrokerStates.in_snapshot(snapshot)
+        states = BrokerStates.from_snapshot(snapshot)
         if states.up is None:
             return command
         is_strict = any_strict(broker.version for broker in snapshot.brokers)

@@ -25,7 +25,7 @@ class DeleteTopicDialog(ChangeDialog):
         super().__init__(state, DeleteTopic(name), "Delete a topic", action="Delete", prompt=prompt)
         self._topic_name = name
 
-    def lines_of(self, plan: Plan) -> tuple[Line, ...]:
+    def format_plan(self, plan: Plan) -> tuple[Line, ...]:
         """Format the deletion plan together with the topic's current message rate."""
         settings = self._state.settings
         per_s = self._state.newest_rates.per_s(self._topic_name)

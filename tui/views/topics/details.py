@@ -118,7 +118,7 @@ def _unhealthy_title(topic: Topic, readers: Readers) -> Iterator[Run]:
     """Yield the heading for the list of a topic's unhealthy partitions, including its consumers."""
     yield Run(safe(topic.name), Tone.TITLE)
     yield Run("  unhealthy partitions, worst first", Tone.MUTED)
-    names = [safe(reader.name) for reader in readers.of(topic.name)]
+    names = [safe(reader.name) for reader in readers.for_topic(topic.name)]
     if names:
         yield Run(f"  consumed by {first_few(names, MOST_READERS)}", Tone.MUTED)
 
@@ -140,7 +140,7 @@ def _healthy_title(topic: Topic, last_writes: LastWrites) -> Iterator[Run]:
 
 def _consumer_lines(topic: Topic, context: Surroundings, width: int, height: int) -> Sequence[Line]:
     """Return a table of the topic's consumers with their lag on it, worst first."""
-    consumers = context.readers.of(topic.name)
+    consumers = context.readers.for_topic(topic.name)
     if not consumers:
         if topic.is_internal:
             return ()
@@ -163,7 +163,9 @@ def _source_connector_lines(topic: Topic, connectors: ConnectorsView) -> Iterato
     no records arrive.
     """
     sources = [
-        source for source in connectors.connectors or () if source.kind != SINK and source.has(topic.name)
+        source
+        for source in connectors.connectors or ()
+        if source.kind != SINK and source.uses_topic(topic.name)
     ]
     sources.sort(key=lambda source: (not source.has_failed, source.key))
     for connector in sources[:MOST_READERS]:

@@ -10,6 +10,7 @@ from ktui.adapters.changes.spec import parse_configs, plain_value
 from ktui.adapters.changes.topics.configs import SETTINGS, ConfigOwner
 from ktui.adapters.client.requests.config_values import ConfigType, ConfigValue, ResourceType
 from ktui.adapters.common.errors import ConfigError
+from ktui.aliases import method_aliases
 from ktui.tui.dialogs.change_form import line_of
 from ktui.tui.dialogs.settings_help import about
 from ktui.tui.text.sanitise import safe
@@ -45,6 +46,7 @@ def more_settings(values: Values) -> dict[str, str]:
     return parse_configs(SETTINGS.split(values.get(SETTINGS.name, "")))
 
 
+@method_aliases(faults="validation_errors")
 class EditConfigForm(FormScreen):
     """A form that sets or resets configs of topics or of a broker.
 
@@ -85,7 +87,7 @@ class EditConfigForm(FormScreen):
         super().__init__(
             f"Edit configs of {safe(first.text) if self._has_single_owner else f'{len(owners)} topics'}",
             fields,
-            check=self.faults,
+            check=self.validation_errors,
             preview=self._config_help,
             action="Preview changes",
             intro=(line(Run("Only the configs that you specify are changed.", Tone.MUTED)),),
@@ -96,7 +98,7 @@ class EditConfigForm(FormScreen):
         values = super().values()
         return {**values, "key": setting_meant(values["key"].strip(), self._known)}
 
-    def faults(self, values: Values) -> Values:
+    def validation_errors(self, values: Values) -> Values:
         """Return the first validation error keyed by its field, or an empty mapping if there is none."""
         key = values["key"].strip()
         text = plain_value(key, values["value"].strip())

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 from textual.widget import Widget
 
 from ktui.adapters.common.errors import NotSupported
+from ktui.aliases import method_aliases
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.views.fresh_reader import FreshReader
 from ktui.tui.views.topics.written import LastWrites
@@ -29,6 +30,7 @@ ANSWER_S: Final = 5.0
 MOST_KEPT: Final = 10_000
 
 
+@method_aliases(look="poll", told="last_writes")
 class LastWriteReader:
     """A poller for the last write times of idle topics, which it requests when they become visible and then
     periodically.
@@ -49,11 +51,11 @@ class LastWriteReader:
         )
 
     @property
-    def told(self) -> LastWrites:
+    def last_writes(self) -> LastWrites:
         """Return the last write times that are known so far."""
         return LastWrites(self._known, self._state.times, self._state.now())
 
-    def look(self, topics: Collection[str]) -> None:
+    def poll(self, topics: Collection[str]) -> None:
         """Request the last write times of the given visible topics, if they are due.
 
         Topics with traffic are skipped until they go idle, because their last write is now.
@@ -67,9 +69,9 @@ class LastWriteReader:
         if due := self._due_topics():
             self._pending |= due
             self._requested_at.update(dict.fromkeys(due, self._state.monotonic()))
-            self._reader.make_stale()
+            self._reader.invalidate()
         if self._idle:
-            self._reader.keep_fresh()
+            self._reader.refresh_if_due()
 
     def _due_topics(self) -> frozenset[str]:
         """Return the idle topics that are due for a request.

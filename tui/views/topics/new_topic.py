@@ -26,14 +26,14 @@ def spec_of(typed: Mapping[str, str], *, default_min_isr: int | None = None) -> 
     """
     if typed["min_isr"].strip() == str(default_min_isr):
         typed = {**typed, "min_isr": ""}
-    return _CREATE.asked(values_typed(_CREATE, _effective_values(typed), _NO_TIME))
+    return _CREATE.build_change(values_typed(_CREATE, _effective_values(typed), _NO_TIME))
 
 
 def check(typed: Mapping[str, str], snapshot: ClusterSnapshot) -> dict[str, str]:
     """Validate the form's values against the cluster, and return an error message for each invalid field."""
     values, parse_errors = read_all(_CREATE.fields, _effective_values(typed), _NO_TIME)
     try:
-        errors = _CREATE.faults(snapshot, _CREATE.asked(values))
+        errors = _CREATE.field_errors(snapshot, _CREATE.build_change(values))
     except ConfigError as error:
         errors = {"configs": str(error)}
     return {**{name: safe(message) for name, message in errors.items()}, **parse_errors}

@@ -58,7 +58,7 @@ class NewestRecords:
         if not _is_same_topic(topic, self._topic):
             self._selected_at = self._state.monotonic()
             self._result = None if topic is None else self._denied.get((topic.name, self._state.refreshes))
-            self._reader.make_stale()
+            self._reader.invalidate()
         self._topic = topic
 
     def keep_fresh(self) -> None:
@@ -67,7 +67,7 @@ class NewestRecords:
             topic.name,
             self._state.refreshes,
         ) not in self._denied:
-            self._reader.keep_fresh()
+            self._reader.refresh_if_due()
 
     @property
     def _settled_topic(self) -> Topic | None:
@@ -129,7 +129,7 @@ class NewestRecords:
         formatter.widen(records)
         if height == 1:
             formatter.columns = JsonColumns()  # Columns would need a line of headings.
-            time_cell = Run(f"{formatter.time_of(records[0])}  ", Tone.MUTED)
+            time_cell = Run(f"{formatter.format_time(records[0])}  ", Tone.MUTED)
             return ((*head, time_cell, *formatter.line(records[0])[1:]),)
         rows = (formatter.heading(), *map(formatter.line, records))
         tail_hint = (Run(self._state.key("tail-here"), Tone.KEY), Run(" to tail", Tone.MUTED))

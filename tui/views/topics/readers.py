@@ -11,6 +11,7 @@ from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
 from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
 from ktui.adapters.problems.model import Kind, Problem, Severity
+from ktui.aliases import method_aliases
 from ktui.tui.cells.lag_cells import is_late
 from ktui.tui.lists.slices import Steps
 from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE
@@ -53,6 +54,7 @@ class Reader(NamedTuple):
         return Run(SEVERITY_SIGN[self.problem.severity], SEVERITY_TONE[self.problem.severity])
 
 
+@method_aliases(of="for_topic")
 class Readers:
     """A point-in-time index of the consumers of every topic, with their problems."""
 
@@ -78,7 +80,7 @@ class Readers:
         connector_problems = {problem.about.connector: problem for problem in problems.problems}
         self._sinks = [
             (connector, connector_problems[connector.key])
-            for connector in connectors.in_trouble
+            for connector in connectors.unhealthy
             if connector.kind == SINK and connector.key in connector_problems
         ]
         """The failed sink connectors. They are tracked separately, because their groups may never have consumed
@@ -87,9 +89,9 @@ class Readers:
         self.is_complete = is_complete
         """Whether all groups are known, so that a group that is not listed for a topic does not consume it."""
 
-    def of(self, topic: str) -> list[Reader]:
+    def for_topic(self, topic: str) -> list[Reader]:
         """Return the consumers of a topic, sorted by the severity of their problems and then by name."""
-        sinks = [sink for sink in self._sinks if sink[0].has(topic) and topic != sink[0].dead_letters]
+        sinks = [sink for sink in self._sinks if sink[0].uses_topic(topic) and topic != sink[0].dead_letters]
         sink_groups = {connector.group for connector, _ in sinks}
         consumers = [Reader(connector.key, problem) for connector, problem in sinks]
         consumers += [
@@ -109,7 +111,7 @@ class Readers:
 
         The cell says `none` only if all groups are known.
         """
-        consumers = self.of(topic.name)
+        consumers = self.for_topic(topic.name)
         if not consumers:
             placeholder = "" if topic.is_internal else NO_GROUP if self.is_complete else UNKNOWN
             return Run(placeholder, Tone.MUTED)
@@ -149,6 +151,7 @@ class _GroupTopics(NamedTuple):
     late: frozenset[str]
 
 
+@method_aliases(look="update")
 class ReaderBook:
     """A builder of `ConsumerIndex` objects that re-examines only the groups whose details have changed."""
 
@@ -158,7 +161,7 @@ class ReaderBook:
         self._seen: tuple[GroupsView, ProblemsView, ConnectorsView] = (EMPTY_GROUPS, NOT_LOOKED, NOT_ASKED)
         self._readers = NOT_KNOWN
 
-    def look(
+    def update(
         self, groups: GroupsView, problems: ProblemsView, connectors: ConnectorsView = NOT_ASKED
     ) -> Steps[Readers]:
         """Incrementally update and return the consumer index. It is reused if no input has changed."""

@@ -14,6 +14,7 @@ from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
 from ktui.adapters.problems.model import About, Kind, key_of
 from ktui.adapters.rates.keys import BytesRate
 from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
 from ktui.tui.cells.byte_rates import bytes_cell
@@ -43,6 +44,7 @@ _UNWRITABLE_PRIORITY: Final = 1 << 60
 _OTHER_SINGLE_REPLICA_KEY: Final = key_of(Kind.ONE_COPY, About(place="others"))
 
 
+@method_aliases(by="from_snapshot")
 class Held(NamedTuple):
     """The widths that the name, health and size columns need for their contents."""
 
@@ -51,7 +53,7 @@ class Held(NamedTuple):
     size: int = 8
 
     @staticmethod
-    def by(snapshot: ClusterSnapshot) -> Held:
+    def from_snapshot(snapshot: ClusterSnapshot) -> Held:
         """Compute the column widths for the topics in a snapshot."""
         topics = snapshot.topics
         health = topics.health
@@ -94,6 +96,7 @@ def title(shown: int, total: int | None) -> Line:
     return (Run("Topics", Tone.TITLE), Run(f"  {count}", Tone.MUTED))
 
 
+@method_aliases(at="from_snapshot", warns_of_one_copy="has_single_replica_warning")
 @frozen
 class TopicLook:
     """The data needed to render topic rows, besides the topics themselves."""
@@ -113,7 +116,7 @@ class TopicLook:
     """Whether the cluster has several brokers, so that a topic could have more than one replica."""
 
     @staticmethod
-    def at(snapshot: ClusterSnapshot, problems: ProblemsView) -> TopicLook:
+    def from_snapshot(snapshot: ClusterSnapshot, problems: ProblemsView) -> TopicLook:
         """Create a context with the sizes, deletions and broker count of a snapshot, and the given problems."""
         return TopicLook(
             snapshot.sizes.by_topic,
@@ -123,7 +126,7 @@ class TopicLook:
             has_more_brokers=len(snapshot.brokers) > 1,
         )
 
-    def warns_of_one_copy(self, name: str) -> bool:
+    def has_single_replica_warning(self, name: str) -> bool:
         """Return whether the problem list warns that the topic has a single replica.
 
         If there are many such topics, the list names only some, and one problem covers the rest.
@@ -154,7 +157,7 @@ class TopicsByName:
     def __init__(self, topics: TopicMap, *, is_reversed: bool = False) -> None:
         self._topics = topics
         self._is_reversed = is_reversed
-        self._order = NameOrder.of_topics(topics)
+        self._order = NameOrder.for_topics(topics)
 
     @property
     def count(self) -> int:
@@ -206,7 +209,7 @@ def topic_row(topic: Topic, look: TopicLook) -> Row:
     partitions, replication_factor, min_isr, health, retention_cell = _fixed_cells(topic)
     warning = Run("")
     if topic.replication_factor == 1 and look.has_more_brokers:
-        warning = Run(" ▲", Tone.WARN) if look.warns_of_one_copy(topic.name) else warning
+        warning = Run(" ▲", Tone.WARN) if look.has_single_replica_warning(topic.name) else warning
         health = Run(ONE_COPY) if health == _OK else health
     cells = (
         line(Run(safe(topic.name)), *_name_suffixes(topic, look)),

@@ -11,6 +11,7 @@ from textual import on
 
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.aliases import method_aliases
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.cells.partition_cells import BrokerStates
@@ -48,6 +49,7 @@ OF_LATE: Final = {
 """The title text for each location aspect that lists only topics whose activity changed recently."""
 
 
+@method_aliases(first_order="default_sort_column")
 class TopicsView(DetailedTableView):
     """The Topics screen, which lists topics with their health, throughput, size and consumers."""
 
@@ -94,7 +96,7 @@ class TopicsView(DetailedTableView):
         """The key in `ACTIVITY_FILTERS` that limits the list, or None to list all topics."""
         self._consumers = ReaderBook()
         self._last_writes = LastWriteReader(state, self, self.update_view)
-        self._newest = NewestRecords(state, self, self._tell)
+        self._newest = NewestRecords(state, self, self._refresh_details)
         self._selector: TopicsKept | None = None
         self._selector_key: Hashable = None
         self._order: KeptOrder[OrderedTopics] = KeptOrder(state.monotonic)
@@ -105,33 +107,33 @@ class TopicsView(DetailedTableView):
         """Incrementally filter and sort the topics, and return the table model."""
         snapshot = self.state.snapshot
         if not self._has_user_sort:
-            self.sort = (self.first_order(snapshot.topics), False)
+            self.sort = (self.default_sort_column(snapshot.topics), False)
         index = (
             yield from self._activity_change_index() if self._activity_filter else self._sorted_topic_index()
         )
-        rates = self.state.rate_look(self.spark_width, self._shared_scale_topics)
-        context = rows.TopicLook.at(snapshot, self.state.problems)
+        rates = self.state.rate_renderer(self.spark_width, self._shared_scale_topics)
+        context = rows.TopicLook.from_snapshot(snapshot, self.state.problems)
         column = None if self._activity_filter else self.sort[0]
         if column == RATE and self._has_user_sort:
             rates = replace(rates, ordered_by=self._ordered_by[0])
         elif column == "size":
             context = replace(context, sizes=self._ordered_by[1])
-        readers = yield from self._consumers.look(
+        readers = yield from self._consumers.update(
             self.state.groups, self.state.problems, self.state.connectors
         )
         context = replace(
-            context, rates=rates, marks=self.marks, readers=readers, written=self._last_writes.told
+            context, rates=rates, marks=self.marks, readers=readers, written=self._last_writes.last_writes
         )
         return rows.TopicRows(index, context)
 
-    def first_order(self, topics: TopicMap) -> str:
+    def default_sort_column(self, topics: TopicMap) -> str:
         """Return the column to sort by until the user chooses one."""
         return rows.first_order(topics)
 
     def show_model(self, model: RowModel) -> None:
         self._fit_columns()  # Column widths depend on the contents.
         if self._activity_filter is None:
-            self.table.sort = self.shown_sort
+            self.table.sort = self.effective_sort
         super().show_model(model)
         self._poll_last_writes()
 
@@ -147,7 +149,7 @@ class TopicsView(DetailedTableView):
 
         Internal topics are not read, and unhealthy topics show their partitions instead.
         """
-        topic = self.state.snapshot.topics.get(self.topic_here() or "")
+        topic = self.state.snapshot.topics.get(self.current_topic() or "")
         is_shown = self.detail_panel.display and self.state.player is None
         is_read = is_shown and topic is not None and not (topic.is_internal or topic.health.troubled)
         self._newest.choose(topic if is_read else None)
@@ -155,33 +157,33 @@ class TopicsView(DetailedTableView):
 
     def _poll_last_writes(self) -> None:
         """Poll the last writes of the visible topics, or only of the selected topic if that column does not fit."""
-        selected = self.topic_here()
+        selected = self.current_topic()
         if rows.WRITTEN in self.table.shown_columns:
-            self._last_writes.look(self.looked_at())
+            self._last_writes.poll(self.visible_topics())
         elif selected is not None and self.detail_panel.display:
-            self._last_writes.look((selected,))
+            self._last_writes.poll((selected,))
 
     @property
-    def rows_tell_time(self) -> bool:
+    def has_time_dependent_rows(self) -> bool:
         """Return whether the rows depend on the current time, as they do when listing recent activity changes."""
         return self._activity_filter is not None
 
     def details(self) -> Steps[Sequence[Line]]:
         """Return the lines of the details pane for the selected topic."""
         yield from ()
-        snapshot, name = self.state.snapshot, self.topic_here()
+        snapshot, name = self.state.snapshot, self.current_topic()
         topic = None if name is None else snapshot.topics.get(name)
         if topic is None:
             return ()
         state = self.state
         context = Surroundings(
-            BrokerStates.in_snapshot(snapshot),
-            (yield from self._consumers.look(state.groups, state.problems, state.connectors)),
+            BrokerStates.from_snapshot(snapshot),
+            (yield from self._consumers.update(state.groups, state.problems, state.connectors)),
             state.groups,
             RateLook(state.rates),
             state.times.shown_zone,
             state.glyphs,
-            self._last_writes.told,
+            self._last_writes.last_writes,
             state.connectors,
             snapshot.sizes,
             self._newest.lines if self._update_preview_topic() else None,
@@ -193,7 +195,7 @@ class TopicsView(DetailedTableView):
 
         These are the visible topics plus the busiest ones, so that the scale does not change while scrolling.
         """
-        return {*self.looked_at(), *self.state.rates.busiest(BUSIEST_LOOKED_AT)}
+        return {*self.visible_topics(), *self.state.rates.busiest(BUSIEST_LOOKED_AT)}
 
     def _activity_change_index(self) -> Steps[rows.TopicIndex]:
         """Return the topics that recently became active or went idle, newest change first."""
@@ -227,12 +229,12 @@ class TopicsView(DetailedTableView):
         cache_key = (self.sort, self._selector_key, self.state.rates.revision > 0)
         return (yield from self._order.order(cache_key, topics, revision, sort))
 
-    def show_place(self, place: Place) -> None:
+    def show_location(self, place: Place) -> None:
         """Show the screen with the activity filter or the busiest-first order that `place` asks for."""
         self._activity_filter = place.aspect if place.aspect in OF_LATE else None
         if place.aspect == BUSIEST:
             self.sort, self._has_user_sort = (RATE, False), True
-        super().show_place(place)
+        super().show_location(place)
         if self._activity_filter is not None:
             self.table.sort = None
 
@@ -250,7 +252,7 @@ class TopicsView(DetailedTableView):
         return (Run("busiest first", Tone.MUTED),) if self.state.rates.revision else ()
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        return rows.columns(spark_width, rows.Held.by(self.state.snapshot))
+        return rows.columns(spark_width, rows.Held.from_snapshot(self.state.snapshot))
 
     def _topic_selector(self) -> TopicsKept | None:
         """Return the cached selector for the current filters, or None if no filter is active."""
@@ -315,16 +317,16 @@ class TopicsView(DetailedTableView):
             return NO_TOPICS
         return super().empty_text(model)
 
-    def first_keys(self) -> Mapping[str, str]:
+    def priority_keys(self) -> Mapping[str, str]:
         """Return the key bar's labels, with the schema command moved forward if a Schema Registry is configured."""
         if self.state.settings.schema_registry is None or "schema-here" not in self.KEYS:
             return self.KEYS
         up_to_delete = takewhile(lambda entry: entry[0] != "open", self.KEYS.items())
         return {**dict(up_to_delete), "schema-here": "schema", "command": "go", **self.KEYS}
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the names of the available commands, including those for the topic under the cursor."""
-        offered = super().offers() | {"internal", "problems-only"}
+        offered = super().offered_commands() | {"internal", "problems-only"}
         if self.table.cursor_key is not None:
             offered |= {"open", "describe", "schema-here", "create-like", "delete", *CHANGES}
         return frozenset(offered)
@@ -338,7 +340,7 @@ class TopicsView(DetailedTableView):
                 self._problems_only = not self._problems_only
                 self.rebuild_from_start()
             case "describe":
-                self.post_message(Go(Place(ScreenName.TOPIC, self.topic_here(), "configuration")))
+                self.post_message(Go(Place(ScreenName.TOPIC, self.current_topic(), "configuration")))
             case _:
                 super().run_command(name)
 
@@ -354,20 +356,20 @@ class TopicsView(DetailedTableView):
         event.stop()
         self.post_message(Go(Place(ScreenName.TOPIC, str(event.key))))
 
-    def topic_here(self) -> str | None:
+    def current_topic(self) -> str | None:
         """Return the name of the topic under the cursor, or None if there is no row."""
         key = self.table.cursor_key
         return key if isinstance(key, str) else None
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the marked topics that still exist, or the topic under the cursor if there are none."""
         topics = self.state.newest.topics
         marked = sorted(
-            key for key in self.shown_marks if isinstance(key, str) and topics.get(key) is not None
+            key for key in self.effective_marks if isinstance(key, str) and topics.get(key) is not None
         )
-        return Selection(topics=tuple(marked), is_marked=True) if marked else super().chosen()
+        return Selection(topics=tuple(marked), is_marked=True) if marked else super().current_selection()
 
-    def looked_at(self) -> Collection[str]:
+    def visible_topics(self) -> Collection[str]:
         """Return the names of the topics in the visible rows."""
         model = self.table.model
         if not isinstance(model, rows.TopicRows):

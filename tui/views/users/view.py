@@ -49,12 +49,12 @@ class UsersView(AccessView[ScramUser]):
         """Build a row for each user that matches the filter."""
         return rows.user_rows(values, self.name_filter.matches)
 
-    def offers(self) -> frozenset[str]:
+    def offered_commands(self) -> frozenset[str]:
         """Return the names of the available commands, including those for the selected user."""
         user_commands = _USER_COMMANDS if self.table.cursor_key is not None else frozenset()
-        return super().offers() | {"add-rule", "add-user"} | user_commands
+        return super().offered_commands() | {"add-rule", "add-user"} | user_commands
 
-    def chosen(self) -> Selection:
+    def current_selection(self) -> Selection:
         """Return the user under the cursor."""
         name = self.table.cursor_key
         return Selection(thing=None if name is None else UserHere(str(name)), listed=UserHere.kind)

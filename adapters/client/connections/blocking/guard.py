@@ -193,7 +193,7 @@ class _Admission:
         await self._check_zookeeper(view, slots)
         await self._clear_after_election(view, slots)
         until = min(self._deadline, self._loop.time() + _BRIEF_WAIT_S) if has_alternatives else self._deadline
-        queue = slots.of(view.broker).queue
+        queue = slots.for_broker(view.broker).queue
         has_waited = False
         while not queue.try_acquire():
             await self._pause(view, slots, until)
@@ -219,7 +219,7 @@ class _Admission:
 
     def _try_claim(self, view: BrokerView, slots: ClusterSlots) -> Permit | None:
         """Lock the broker's slot and record the request in it, or return None if a conflicting slot is taken."""
-        slot, now = slots.of(view.broker), time.time()
+        slot, now = slots.for_broker(view.broker), time.time()
         if not slot.lock.try_acquire():
             return None
         if slot.read() is None:

@@ -166,7 +166,7 @@ class ClusterSlots:
         self._directory = platformdirs.user_state_path("ktui", appauthor=False) / "unanswered" / name
         self._slots = _SLOTS.setdefault(self._directory, {})
 
-    def of(self, broker: int | None) -> Slot:
+    def for_broker(self, broker: int | None) -> Slot:
         """Return the slot of a broker, creating it if necessary."""
         if broker not in self._slots:
             path = self._directory / f"{_ANY_BROKER if broker is None else broker}.json"
@@ -176,11 +176,11 @@ class ClusterSlots:
     def occupied(self, among: Collection[int | None] | None = None) -> list[Slot]:
         """Return the slots that hold a request. Each costs a file read, so `among` narrows them to some brokers."""
         if among is not None:
-            return [slot for slot in map(self.of, among) if slot.read() is not None]
+            return [slot for slot in map(self.for_broker, among) if slot.read() is not None]
         with suppress(OSError):
             for path in self._directory.glob("*.json"):
                 if path.stem == _ANY_BROKER or path.stem.isdecimal():
-                    self.of(None if path.stem == _ANY_BROKER else int(path.stem))
+                    self.for_broker(None if path.stem == _ANY_BROKER else int(path.stem))
         return [slot for slot in list(self._slots.values()) if slot.read() is not None]
 
     def stuck(self, among: Collection[int | None] | None = None) -> set[Slot]:

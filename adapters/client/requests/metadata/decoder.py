@@ -17,6 +17,7 @@ from ktui.adapters.client.requests.metadata.topics import TopicProblem, TopicRea
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.common.steps import StepPace, Steps, in_steps
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 __all__ = ["MetadataDecoder", "NamedMetadata", "WholeMetadata", "in_steps", "topics_part"]
@@ -69,6 +70,7 @@ class _TopicCache:
     troubles: dict[bytes, TopicProblem]
 
 
+@method_aliases(doubt="invalidate", forget="clear_cache", named="decode_named", whole="decode_all")
 class MetadataDecoder:
     """A decoder for one cluster's Metadata responses, which caches the last full response to detect changes.
 
@@ -80,15 +82,15 @@ class MetadataDecoder:
         self._regions: dict[Layout, Regions] = {}
         self._invalidated: set[bytes] = set()
 
-    def doubt(self, names: Iterable[str]) -> None:
+    def invalidate(self, names: Iterable[str]) -> None:
         """Make the next full response report these topics as changed, because another source updated them meanwhile."""
         self._invalidated.update(name.encode() for name in names)
 
-    def forget(self) -> None:
+    def clear_cache(self) -> None:
         """Make the next full response report every topic. Topics deleted by then are not reported as removed."""
         self._cache = _TopicCache(None, [], {})
 
-    def whole(self, raw: RawMetadata, on_part: OnPart | None = None) -> Steps[WholeMetadata]:
+    def decode_all(self, raw: RawMetadata, on_part: OnPart | None = None) -> Steps[WholeMetadata]:
         """Incrementally decode a response for all topics, and return the changes since the previous one.
 
         `on_part` receives changed topics while the rest is still being read. Raises ProtocolError, or
@@ -101,10 +103,10 @@ class MetadataDecoder:
             diff = _ResponseDiff(raw, self._cache, self._replica_cache(raw.version), on_part)
             response = yield from diff.run()
             _check_broker_started(response.header, has_topics=response.topic_count > 0)
-            self._cache = diff.kept()
+            self._cache = diff.new_cache()
         return response
 
-    def named(self, raw: RawMetadata) -> Steps[NamedMetadata]:
+    def decode_named(self, raw: RawMetadata) -> Steps[NamedMetadata]:
         """Incrementally decode a response for specific topics, without affecting the cached full response."""
         with decoding("Metadata"):
             return (yield from _decode_named(raw, self._replica_cache(raw.version)))
@@ -182,7 +184,7 @@ class _ResponseDiff:
             self._on_part(self._reader.states[self._published :])
             self._published = len(self._reader.states)
 
-    def kept(self) -> _TopicCache:
+    def new_cache(self) -> _TopicCache:
         """Return the cache for the next response. Call this after `run` has finished."""
         return _TopicCache(self._layout, self._order, self._troubles)
 

@@ -29,7 +29,7 @@ async def missing_names(link: Link, names: Sequence[str]) -> MissingNames:
     """
     missing = MissingNames()
     raw = await fetch_metadata(link, names)
-    for name, code in (await in_steps(MetadataDecoder().named(raw))).topic_errors.items():
+    for name, code in (await in_steps(MetadataDecoder().decode_named(raw))).topic_errors.items():
         if code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
             missing.gone.append(name)
         elif code == ErrorCode.TOPIC_AUTHORIZATION_FAILED:

@@ -23,6 +23,7 @@ from ktui.adapters.cluster.replica_sets import (
     preferred_of,
     replicas_of,
 )
+from ktui.aliases import method_aliases
 
 WIDTH: Final = 4
 MAX_INDEX: Final = 1_000_000
@@ -44,6 +45,7 @@ _INT32: Final = struct.Struct(">i")
 _UNKNOWN: Final = {Column.LEADER: NOT_LOADED, Column.LEADER_EPOCH: NOT_LOADED, Column.VERSION: -1}
 
 
+@method_aliases(are_whole="are_valid")
 class Regions(dict[bytes, bytes]):
     """A cache from a partition's raw replica arrays to its replica set numbers and expected leader, as native int32.
 
@@ -61,7 +63,7 @@ class Regions(dict[bytes, bytes]):
         self._store(region, value)
         return value
 
-    def are_whole(self, regions: Sequence[bytes]) -> bool:
+    def are_valid(self, regions: Sequence[bytes]) -> bool:
         """Return whether each region holds exactly the arrays of one partition. Only such regions are cached."""
         return all(map(self.__contains__, regions)) or all(map(self._is_valid, regions))
 

@@ -123,7 +123,7 @@ class TopicReader:
         block = self._data[head.first : head.first + head.partitions * shape.stride]
         if not shape.fits(block, head.partitions):
             return False
-        return not shape.is_loose or self._regions.are_whole(shape.regions(block, head.partitions))
+        return not shape.is_loose or self._regions.are_valid(shape.regions(block, head.partitions))
 
     def read_mixed(self, head: TopicHead) -> Steps[int]:
         """Incrementally read a topic one partition at a time, and return its end position."""

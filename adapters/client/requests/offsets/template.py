@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from ktui.adapters.client.requests.offsets.table import Decoded, EndOffsets, Rows, decode
 from ktui.adapters.client.requests.offsets.wire import form_of
 from ktui.adapters.common.steps import StepPace, Steps
+from ktui.aliases import method_aliases
 
 _THROTTLE_BYTES = 4
 _OFFSET_BYTES = 8
@@ -19,6 +20,7 @@ _BEFORE_OFFSET = 14
 """The size of the index, error code and timestamp that precede an entry's offset."""
 
 
+@method_aliases(learn="from_response")
 class Template:
     """The byte pattern of a ListOffsets response, used to extract only the offsets from responses that match it."""
 
@@ -31,7 +33,7 @@ class Template:
         self._offsets = offsets
 
     @staticmethod
-    def learn(version: int, data: bytes, decoded: Decoded) -> Steps[Template]:
+    def from_response(version: int, data: bytes, decoded: Decoded) -> Steps[Template]:
         """Incrementally build a template from a response whose entries all have the same width."""
         form, pace = form_of(version), StepPace()
         after = form.width - _BEFORE_OFFSET - _OFFSET_BYTES
@@ -92,7 +94,7 @@ class RepeatedResponses:
         if before is not None and _rows_equal(before, response.rows):
             yield
             if not decoded.has_tags:
-                self._template = yield from Template.learn(self._version, data, decoded)
+                self._template = yield from Template.from_response(self._version, data, decoded)
             self._before = response.rows
         return response
 

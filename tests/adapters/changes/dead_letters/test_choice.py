@@ -334,7 +334,7 @@ def test_letters_sent_to_another_topic_can_be_resent_once(stage: Stage) -> None:
     with pytest.raises(NothingToDo, match=r"6 dead letters were already sent to payments.*--resend"):
         stage.plan()
     first, second = stage.plan(resends=True, first=4), stage.plan(resends=True)
-    assert "--resend" in operation_of(first.change).words(first.change)
+    assert "--resend" in operation_of(first.change).command_args(first.change)
     for plan in (first, second):
         assert stage.apply(plan).is_done
     assert stage.seen == ALL

@@ -35,7 +35,7 @@ def partitions(
     """Return where a plan with these dead letters sends each of them."""
     if (growth := topic.growth()) is not None:
         for key in keys:
-            growth.hear(came_from(key), key)
+            growth.observe(came_from(key), key)
         topic = replace(
             topic, grown_from=growth.confirmed(is_partitioner_certain=topic.partitioner is not None)
         )

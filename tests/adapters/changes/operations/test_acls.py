@@ -38,7 +38,7 @@ DENY_ALL = AclEntry("User:*", "Group", "g", "prefixed", "All", "Deny", "10.0.0.1
 def asked(words: str) -> tuple[AclEntry, ...]:
     """The rules that the shell makes of these options."""
     given = create.make_context("create", shlex.split(words)).params
-    change = CREATE.asked(values_given(CREATE, given))
+    change = CREATE.build_change(values_given(CREATE, given))
     CREATE.check(change)
     assert isinstance(change, CreateAcls)
     return change.entries
@@ -137,7 +137,7 @@ async def test_every_principal_gets_an_acl_for_every_host(stage: Stage, verb: st
     assert [(entry.principal, entry.host) for entry in entries] == [*product(principals, hosts)]
     plan = await stage.plan(CreateAcls(entries))
     assert asked(plan.command.removeprefix("ktui acl create ")) == entries
-    assert all(option in " ".join(CREATE.kafka_words(CreateAcls(entries))) for option in whom)
+    assert all(option in " ".join(CREATE.kafka_command_args(CreateAcls(entries))) for option in whom)
     for undo, principal in zip(plan.undo.split("; "), principals, strict=True):
         undone = asked(undo.removeprefix("ktui acl delete ").removesuffix(f" --confirm {principal}"))
         assert undone == tuple(entry for entry in entries if entry.principal == principal)

@@ -181,7 +181,7 @@ async def test_an_interrupt_tells_how_much_was_written(state: Producing) -> None
     assert told[-1] == ChangeProgress(ChangeStage.INTERRUPTED, "Interrupted. Wrote 3 records to orders.")
     assert state.results() == [("unknown", told[-1].sentence)]
     change.tally.first_unwritten = 2
-    sentence = operation_of(change).interrupted(change, ChangeStage.SENT)
+    sentence = operation_of(change).interruption_message(change, ChangeStage.SENT)
     assert sentence.endswith("; line 2 is the first unacknowledged record.")
 
 

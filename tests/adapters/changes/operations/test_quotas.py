@@ -47,10 +47,12 @@ def operator(operator_of: Callable[..., Operator], quotas: LittleQuotas) -> Oper
 
 def given(plan: Plan) -> Change:
     """What its command asks for."""
-    _, _, *words = operation_of(plan.change).words(plan.change)
+    _, _, *words = operation_of(plan.change).command_args(plan.change)
     command = ChangeCommand("x", plan.operation, "")
     context = command.make_context("x", [*words])
-    change: Change = operation_of(plan.change).asked(values_given(operation_of(plan.change), context.params))
+    change: Change = operation_of(plan.change).build_change(
+        values_given(operation_of(plan.change), context.params)
+    )
     return change
 
 

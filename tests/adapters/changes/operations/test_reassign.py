@@ -171,14 +171,14 @@ async def test_a_throttle_that_others_may_need_stays_on(
     operator: Operator, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
-    topics_named = admin.topics_named
+    topics_named = admin.describe_topics
 
     async def last_look(names: Any) -> Any:
         """They have arrived, and only the throttle is left."""
         admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
         return await topics_named(names)
 
-    admin.topics_named = last_look  # type: ignore[method-assign]
+    admin.describe_topics = last_look  # type: ignore[method-assign]
     cluster.arrive(*ORDERS)
     outcome = await task
     assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")

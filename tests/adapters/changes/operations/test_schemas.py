@@ -104,7 +104,7 @@ async def test_one_version_and_later_for_good(
 ) -> None:
     change = DeleteSchema(registry, "orders-value", 2)
     assert await delete(operator, change) == "Deleted version 2 of orders-value."
-    assert registry.numbers("orders-value") == (1, 3)
+    assert registry.version_numbers("orders-value") == (1, 3)
     with pytest.raises(RequestError, match="it is already soft-deleted and can only be deleted permanently"):
         await operator.plan(change)
     server.changes.clear()
@@ -186,7 +186,7 @@ async def test_a_rule_is_set(server: LivingRegistry, registry: SubjectRegistry, 
     assert plan.facts == ("orders-value   BACKWARD (global level) → FULL",)
     assert "schema compatibility orders-value --set DEFAULT" in plan.undo
     outcome = await operator.apply(plan, typed="yes")
-    assert (outcome.sentence, registry.rule("orders-value")) == (
+    assert (outcome.sentence, registry.effective_compatibility("orders-value")) == (
         "Set the compatibility level of orders-value to FULL.",
         "FULL",
     )

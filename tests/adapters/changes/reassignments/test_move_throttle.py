@@ -36,10 +36,10 @@ def of(cluster: LittleCluster) -> MoveThrottle:
 
 async def test_lists_are_set_as_a_whole_and_gone_afterwards(cluster: LittleCluster) -> None:
     throttle = of(cluster)
-    await throttle.put_on(5000)
+    await throttle.apply(5000)
     assert cluster.topics["orders"] == {LEADER_REPLICAS: "0:1,0:2", FOLLOWER_REPLICAS: "0:3"}
     assert cluster.brokers == {"1": RATES, "2": RATES, "3": RATES}
-    assert await throttle.take_off() == Ended()
+    assert await throttle.remove() == Ended()
     assert cluster.topics == {"orders": {}}
     assert cluster.brokers == {"1": {}, "2": {}, "3": {}}
 
@@ -58,17 +58,17 @@ async def test_entries_that_stood_there_stay(
 ) -> None:
     cluster.topics["orders"] = {LEADER_REPLICAS: before}
     throttle = of(cluster)
-    await throttle.put_on(5000)
+    await throttle.apply(5000)
     assert cluster.topics["orders"][LEADER_REPLICAS] == during
-    await throttle.take_off()
+    await throttle.remove()
     assert cluster.topics["orders"] == {LEADER_REPLICAS: after}
 
 
 async def test_a_throttle_that_stood_there_is_put_back(cluster: LittleCluster) -> None:
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
     throttle = of(cluster)
-    await throttle.put_on(5000)
-    (note,) = (await throttle.take_off()).notes
+    await throttle.apply(5000)
+    (note,) = (await throttle.remove()).notes
     assert note.startswith("Broker 1 is back at the previous throttle rate")
     assert cluster.brokers == {"1": {LEADER_RATE: "777"}, "2": {}, "3": {}}
 
@@ -76,8 +76,8 @@ async def test_a_throttle_that_stood_there_is_put_back(cluster: LittleCluster) -
 async def test_a_throttle_of_an_unknown_rate_is_said_to_be_off(cluster: LittleCluster) -> None:
     cluster.brokers, cluster.untold = {"1": {LEADER_RATE: "777"}}, {LEADER_RATE}
     throttle = of(cluster)
-    await throttle.put_on(5000)
-    (note,) = (await throttle.take_off()).notes
+    await throttle.apply(5000)
+    (note,) = (await throttle.remove()).notes
     assert note.startswith("Broker 1 is no longer throttled")
     assert cluster.brokers["1"] == {}
 
@@ -87,9 +87,9 @@ async def test_the_throttle_of_a_move_that_is_replaced_ends_with_this_one(cluste
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
     cluster.topics["orders"] = {LEADER_REPLICAS: "0:1,0:2"}
     throttle = of(cluster)
-    await throttle.put_on(5000)
+    await throttle.apply(5000)
     cluster.moving = {}
-    assert await throttle.take_off() == Ended()
+    assert await throttle.remove() == Ended()
     assert not cluster.brokers["1"]
     assert cluster.topics["orders"] == {}
 
@@ -104,14 +104,14 @@ async def test_two_that_begin_together_leave_no_throttle_whichever_ends_first(
         others: MoveThrottle(cluster.admin, {others: (1, 2)}, {others: (2, 3)}, 1.0),
     }
     for throttle in moves.values():
-        await throttle.put_on(5000)
+        await throttle.apply(5000)
     cluster.moving = dict.fromkeys(moves, ((3,), (1,)))
     running = await running_moves(cluster.admin, 1.0)
     for throttle in moves.values():
-        throttle.see(running)
+        throttle.note_running(running)
     for key in (list(moves)[first], list(moves)[1 - first]):
         del cluster.moving[key]
-        await moves[key].take_off()
+        await moves[key].remove()
     assert cluster.brokers == {"1": {}, "2": {}, "3": {}}
 
 
@@ -121,17 +121,17 @@ async def test_a_throttle_stays_that_of_before_when_others_begin_later(
     monkeypatch.setattr(move_throttle, "SAME_MOMENT_S", 0.0)
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
     throttle = of(cluster)
-    await throttle.put_on(5000)
+    await throttle.apply(5000)
     cluster.moving = {("others", 0): ((3,), (1,))}
-    throttle.see(await running_moves(cluster.admin, 1.0))
+    throttle.note_running(await running_moves(cluster.admin, 1.0))
     cluster.moving = {}
-    await throttle.take_off()
+    await throttle.remove()
     assert cluster.brokers["1"] == {LEADER_RATE: "777"}
 
 
 async def test_what_cannot_be_taken_off_is_named(cluster: LittleCluster, admin: FakeAdmin) -> None:
     throttle = of(cluster)
-    await throttle.put_on(5000)
+    await throttle.apply(5000)
     alter = admin.link.answers[ApiKey.INCREMENTAL_ALTER_CONFIGS]
 
     def refuses_broker_2(request: Any) -> Any:
@@ -140,7 +140,7 @@ async def test_what_cannot_be_taken_off_is_named(cluster: LittleCluster, admin: 
         return alter(request)
 
     admin.link.answer(ApiKey.INCREMENTAL_ALTER_CONFIGS, refuses_broker_2)
-    ended = await throttle.take_off()
+    ended = await throttle.remove()
     assert ended.is_left
     (note,) = ended.notes
     assert "may still be set on broker 2" in note

@@ -24,9 +24,9 @@ def waits(error: ConnectFailed, times: int, jitter: float = 0.5) -> list[float]:
     back_off = Backoff(clock, lambda: jitter)
     found = []
     for _ in range(times):
-        back_off.failed(error)
+        back_off.record_failure(error)
         started = clock.now
-        while back_off.holds():
+        while back_off.active_error():
             clock.now += 0.01
         found.append(round(clock.now - started, 2))
     return found
@@ -47,9 +47,9 @@ def test_jitter() -> None:
 
 def test_holds_with_the_last_error_until_reset() -> None:
     back_off = Backoff(Clock())
-    assert back_off.holds() is None
-    back_off.failed(SILENT)
-    assert back_off.holds() is SILENT
+    assert back_off.active_error() is None
+    back_off.record_failure(SILENT)
+    assert back_off.active_error() is SILENT
     back_off.reset()
-    assert back_off.holds() is None
+    assert back_off.active_error() is None
     assert back_off.error is None

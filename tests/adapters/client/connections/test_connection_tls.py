@@ -51,7 +51,7 @@ async def test_trusted() -> None:
         connection = await connector(TRUST).open(stub.address, timeout_s=5)
         assert await connection.exchange(RawRequest(METADATA, 12, b"", is_flexible=True)) == b"answer"
         connection.abort()
-        await connection.closed()
+        await connection.wait_closed()
 
 
 async def test_a_certificate_that_is_trusted_without_its_authority() -> None:

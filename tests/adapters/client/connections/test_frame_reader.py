@@ -39,12 +39,12 @@ def framed(*bodies: bytes) -> bytes:
 async def test_frames_in_pieces(piece: int) -> None:
     reception = Reception()
     reception.receive(framed(*BODIES), piece)
-    assert [frame.start(4) for frame in reception.frames] == [body[:4] for body in BODIES]
-    assert [frame.start(10) for frame in reception.frames] == [body[:10] for body in BODIES]
-    assert [frame.after(0) for frame in reception.frames] == list(BODIES)
+    assert [frame.peek(4) for frame in reception.frames] == [body[:4] for body in BODIES]
+    assert [frame.peek(10) for frame in reception.frames] == [body[:10] for body in BODIES]
+    assert [frame.take_bytes(0) for frame in reception.frames] == list(BODIES)
     reception.frames.clear()
     reception.receive(framed(*BODIES), piece)
-    assert [frame.after(5) for frame in reception.frames] == [body[5:] for body in BODIES]
+    assert [frame.take_bytes(5) for frame in reception.frames] == [body[5:] for body in BODIES]
 
 
 @pytest.mark.parametrize("piece", [1_000, 65_536, 1 << 20])
@@ -55,7 +55,7 @@ async def test_large_frames_are_received_into_memory_that_was_given_back(piece: 
     reception, taken = Reception(most=1 << 20), []
     for body in bodies:
         reception.receive(framed(body), piece)
-        memory = reception.frames.pop().memory_after(10)
+        memory = reception.frames.pop().take_buffer(10)
         assert memory == body[10:]
         taken.append(id(memory))
         give_back(memory)
@@ -66,7 +66,7 @@ async def test_frames_behind_a_large_one() -> None:
     bodies = [b"a" * 200_000, b"b" * 50, b"c" * 100_000, b"d" * 65_532, b"e" * 7]
     reception = Reception(most=1 << 20)
     reception.receive(framed(*bodies), 1 << 20)
-    assert [bytes(frame.memory_after(0)) for frame in reception.frames] == bodies
+    assert [bytes(frame.take_buffer(0)) for frame in reception.frames] == bodies
 
 
 @pytest.mark.parametrize("piece", [1, 7, 100])

@@ -32,7 +32,7 @@ def test_header_of_a_flexible_version_ends_with_no_tags() -> None:
 )
 def test_response_headers(api_key: int, is_flexible: bool, header: bytes) -> None:
     request = RawRequest(api_key, 3, b"", is_flexible=is_flexible)
-    assert request.header_of(header + b"\1the body") == (7, len(header))
+    assert request.parse_response_header(header + b"\1the body") == (7, len(header))
 
 
 def test_versions() -> None:

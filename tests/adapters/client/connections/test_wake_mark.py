@@ -56,8 +56,8 @@ async def test_an_answer_in_small_packets_comes_in_few_pieces() -> None:
         sending = threading.Thread(target=send)
         sending.start()
         async with asyncio.timeout(30):
-            assert len((await reception.frames.get()).after(0)) == SIZE
-            assert (await reception.frames.get()).after(0) == b"ab"
+            assert len((await reception.frames.get()).take_bytes(0)) == SIZE
+            assert (await reception.frames.get()).take_bytes(0) == b"ab"
         sending.join()
     assert reception.pieces < 100
 

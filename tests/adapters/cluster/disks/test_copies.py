@@ -39,7 +39,7 @@ class Moves:
                     if broker != silent
                 ]
             )
-        found = ProblemWatch().look(self.reducer.snapshot, now=self.at).problems
+        found = ProblemWatch().check(self.reducer.snapshot, now=self.at).problems
         return [problem for problem in found if problem.kind is Kind.MOVE_STUCK]
 
 

@@ -40,7 +40,7 @@ def only_copy_on(number: int, name: str = "audit", *, leader: int = -1) -> Topic
 
 
 def look(of: ClusterSnapshot):
-    return ProblemWatch().look(of, now=100.0)
+    return ProblemWatch().check(of, now=100.0)
 
 
 def test_a_missing_broker_is_one_problem_with_all_that_it_does():

@@ -48,7 +48,7 @@ def led(*behind: int, voters: Sequence[int] = (101, 102, 103)) -> Quorum:
 
 
 def look(of: ClusterSnapshot) -> ProblemsView:
-    return ProblemWatch().look(of, now=1_000.0)
+    return ProblemWatch().check(of, now=1_000.0)
 
 
 @pytest.mark.parametrize("answers", [True, False])
@@ -60,13 +60,13 @@ def test_without_any_broker_only_controllers_can_say_that_there_is_none(answers:
         controllers=(asked(101, answers=answers),),
         faults=(silence,),
     )
-    wrong = [problem.key for problem in ProblemWatch().look(seen, now=100.0).wrong]
+    wrong = [problem.key for problem in ProblemWatch().check(seen, now=100.0).counted_problems]
     assert wrong == ["cluster-unreachable", *(["no-controller"] if answers else [])]
 
 
 def test_a_lost_majority_is_one_red_problem_that_names_who_is_missing_since_the_second_went():
     view = look(leaderless(asked(101, 524.0), asked(102, 500.0), asked(103, answers=True)))
-    (worst,) = view.wrong
+    (worst,) = view.counted_problems
     assert (worst.key, worst.severity, worst.since) == ("no-controller", Severity.RED, 524.0)
     assert (worst.about, worst.next) == (About(controllers=(101, 102)), Act.START)
     assert worst.effect == Effect(may_fail=-1, count=3)
@@ -115,7 +115,7 @@ def test_a_voter_that_answers_and_lacks_the_log_is_looked_at_not_started():
 
 def test_a_healthy_quorum_is_believed_whatever_was_said_before():
     seen = snapshot(asked(101), asked(102), controller=Controller(101, 7, "quorum"), quorum=led())
-    assert look(seen).is_well
+    assert look(seen).is_healthy
 
 
 def test_a_node_that_is_broker_and_controller_is_one_problem():
@@ -126,7 +126,7 @@ def test_a_node_that_is_broker_and_controller_is_one_problem():
     said = (asked(1, answers=True), asked(2, 910.0))
     controller = Controller(1, 7, "quorum")
     view = look(snapshot(*said, brokers=brokers, controller=controller, quorum=led(2, voters=(1, 2, 3))))
-    assert [problem.key for problem in view.wrong] == ["broker-missing:2"]
+    assert [problem.key for problem in view.counted_problems] == ["broker-missing:2"]
     assert view.by_key["controller-missing:2"].explained_by == "broker-missing:2"
 
 
@@ -134,7 +134,7 @@ def test_a_silent_zookeeper_is_red_and_explains_that_there_is_no_controller():
     silence = Fault(*NO_ZOOKEEPER, "ZooKeeper does not answer; its data is stale", since=42.0, blocks=True)
     seen = leaderless(mode=Mode.ZOOKEEPER, faults=(silence,), sources=("poll", "zookeeper"))
     view = look(seen)
-    (worst,) = view.wrong
+    (worst,) = view.counted_problems
     assert (worst.kind, worst.severity, worst.since) == (Kind.ZOOKEEPER_UNREACHABLE, Severity.RED, 42.0)
     assert (worst.next, worst.reason) == (Act.START, "its data is stale")
     assert view.by_key["no-controller"].explained_by == worst.key
@@ -150,7 +150,7 @@ def test_a_zookeeper_that_never_answered_is_gone_since_nobody_knows():
 def test_a_zookeeper_without_a_broker_is_a_cluster_that_does_not_answer():
     seen = leaderless(mode=Mode.ZOOKEEPER, brokers=(), sources=("zookeeper",))
     view = look(seen)
-    assert [problem.kind for problem in view.wrong] == [Kind.CLUSTER_UNREACHABLE]
+    assert [problem.kind for problem in view.counted_problems] == [Kind.CLUSTER_UNREACHABLE]
     assert view.by_key["no-controller"].explained_by == "cluster-unreachable"
 
 

@@ -34,10 +34,10 @@ def counted(monkeypatch: pytest.MonkeyPatch) -> list[int]:
 
 def test_what_did_not_change_is_not_counted_again(counted: list[int]) -> None:
     seen, watch = without_broker_2(large(1_000, 2)), ProblemWatch()
-    watch.look(seen, now=NOW)
+    watch.check(seen, now=NOW)
     before = Counter(counted)
     first = next(iter(seen.topics))
-    watch.look(replace(seen, topics=seen.topics.updated([replace(first, is_internal=True)])), now=NOW)
+    watch.check(replace(seen, topics=seen.topics.updated([replace(first, is_internal=True)])), now=NOW)
     assert sum((Counter(counted) - before).values()) == 1
 
 
@@ -53,10 +53,10 @@ def test_nothing_is_judged_again_while_only_the_log_of_the_controllers_grows(
     monkeypatch.setattr(problems, "OF_THE_CLUSTER", (rule,))
     seen, watch = without_broker_2(large(10, 2)), ProblemWatch()
     for epoch in range(3):
-        view = watch.look(replace(seen, quorum=quorum(epoch=epoch)), now=NOW)
-        assert [problem.key for problem in view.wrong] == ["broker-missing:2"]
+        view = watch.check(replace(seen, quorum=quorum(epoch=epoch)), now=NOW)
+        assert [problem.key for problem in view.counted_problems] == ["broker-missing:2"]
     assert len(judged) == 1
-    watch.look(replace(seen, brokers=seen.brokers[:1]), now=NOW)
+    watch.check(replace(seen, brokers=seen.brokers[:1]), now=NOW)
     assert len(judged) == 2
 
 

@@ -14,9 +14,9 @@ from tests.tui.builders import NOW, broker, kraft, partition, small, topic, with
 
 
 def notes(snapshot: ClusterSnapshot) -> tuple[Problem, ...]:
-    view = ProblemWatch().look(snapshot, now=NOW)
+    view = ProblemWatch().check(snapshot, now=NOW)
     found = tuple(problem for problem in view.problems if problem.severity is Severity.NOTE)
-    assert not set(found) & set(view.wrong)
+    assert not set(found) & set(view.counted_problems)
     return found
 
 

@@ -13,7 +13,7 @@ DAY = 86_400.0
 
 def problems(*faults: Fault) -> tuple[Problem, ...]:
     snapshot: ClusterSnapshot = kraft([topic("orders")], faults=faults)
-    return ProblemWatch().look(snapshot, now=NOW).problems
+    return ProblemWatch().check(snapshot, now=NOW).problems
 
 
 def ending(where: str, days: float, *, is_urgent: bool = False) -> Fault:

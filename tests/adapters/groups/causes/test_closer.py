@@ -61,11 +61,11 @@ async def test_a_retention_that_could_not_be_read_is_asked_for_again(
     left = answers(monkeypatch, NoResponseError("no response within 5 s"), Kept(60.0), Kept(90.0))
     closer, there = PartitionInspector(Pool(), timeout_s=5), snapshot()  # type: ignore[arg-type]
     for _ in range(2):
-        (part,), unknown = await closer.look(there, [PART], None)
+        (part,), unknown = await closer.inspect(there, [PART], None)
         assert (part.retention_s, unknown) == (None, {"retention": "no response within 5 s"})
     for passed_s, retention_s in ((module.FRESH_S, 60.0), (module.FRESH_S, 60.0), (60.0, 90.0)):
         clock[0] += passed_s
-        (part,), unknown = await closer.look(there, [PART], None)
+        (part,), unknown = await closer.inspect(there, [PART], None)
         assert (part.retention_s, unknown) == (retention_s, {})
     assert left == []
 
@@ -75,9 +75,9 @@ async def test_partitions_that_the_group_has_no_more_are_forgotten(
 ) -> None:
     answers(monkeypatch, Kept(), Kept())
     closer = PartitionInspector(Pool(), timeout_s=5)  # type: ignore[arg-type]
-    await closer.look(snapshot(), [PART], None)
+    await closer.inspect(snapshot(), [PART], None)
     assert any(TOPIC in str(value) for value in vars(closer).values())
-    await closer.look(snapshot(), [], None)
+    await closer.inspect(snapshot(), [], None)
     notes = [value for value in vars(closer).values() if isinstance(value, dict) and value]
     assert notes == [{TOPIC: Kept()}]
 
@@ -104,7 +104,7 @@ async def test_the_verdict_on_a_transaction_is_refreshed_while_it_stays_open(
     monkeypatch.setattr(module, "read_next", read_next)
     closer = PartitionInspector(Pool(), timeout_s=5)  # type: ignore[arg-type]
     for status, held_s in zip(statuses, (0.0, 20.0), strict=True):
-        (part,), _ = await closer.look(snapshot(), [replace(PART, stable=10)], None)
+        (part,), _ = await closer.inspect(snapshot(), [replace(PART, stable=10)], None)
         assert part.transaction is not None
         assert (part.transaction.verdict.status, part.held_s) == (status, held_s)
         assert (part.transaction.since or inf) <= time.time() - held_s
@@ -123,7 +123,7 @@ async def test_records_after_many_aborted_ones_do_not_count_as_consumed(aborted:
     facts = replace(PART, committed=0, end=log.high_watermark, stable=log.last_stable)
     closer, fetches = PartitionInspector(cluster.pool, timeout_s=5), set()
     for _ in range(2):
-        (part,), unknown = await closer.look(there, [facts], None)
+        (part,), unknown = await closer.inspect(there, [facts], None)
         assert part.lag == log.high_watermark
         assert (part.unread is None) == (f"records of {TOPIC}" in unknown) == (aborted == 20)
         fetches.add(len(cluster.fetches))

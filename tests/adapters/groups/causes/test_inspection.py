@@ -45,7 +45,7 @@ async def look(broker: Coordinator) -> GroupFacts:
         brokers = {1: broker.address}
         pool = pool_of(brokers)
         try:
-            return await Inspection(pool, lambda: snapshot_of(brokers), "g", timeout_s=5).look()
+            return await Inspection(pool, lambda: snapshot_of(brokers), "g", timeout_s=5).poll()
         finally:
             await pool.close()
 
@@ -77,10 +77,10 @@ async def test_what_was_committed_while_nobody_looked_has_the_time_of_the_log(mo
         pool = pool_of(brokers)
         try:
             watching = Inspection(pool, lambda: snapshot_of(brokers), "g", timeout_s=PATIENCE_S)
-            await watching.look()
+            await watching.poll()
             log.append((2_000_000, COMMITTED + 1))
             monkeypatch.setattr(coordinators, "COMMITTED", COMMITTED + 1)
-            facts = await watching.look()
+            facts = await watching.poll()
         finally:
             await pool.close()
     assert facts.parts[0].moved_at == 2_000

@@ -65,7 +65,7 @@ def test_events_add_up_to_the_state_record_by_record(seed: int) -> None:
         assert batch.last_offset == base + len(records) - 1
         base += len(records)
         plain.replay(records)
-        events = image.take(batch, seen_at=NOW)
+        events = image.apply_batch(batch, seen_at=NOW)
         assert {(event.stamp.batch, event.stamp.position) for event in events} <= {
             (batch.base_offset, batch.last_offset)
         }
@@ -87,8 +87,8 @@ def test_a_snapshot_is_the_same_state_however_it_is_cut_into_batches() -> None:
         image = MetadataImage()
         for at in range(0, len(records), size):
             for batch in batches(batch_of(records[at : at + size], at)):
-                at_once(image.loading(batch))
-        events = at_once(image.whole(Stamp(SourceName.METADATA_LOG, NOW)))
+                at_once(image.load_batch(batch))
+        events = at_once(image.full_state_events(Stamp(SourceName.METADATA_LOG, NOW)))
         topics: dict[str, TopicState] = {}
         folded(events, topics)
         assert told_by(topics.values()) == plain.told()
@@ -156,7 +156,7 @@ def test_broken_records_are_counted_and_never_make_a_wrong_row(seed: int) -> Non
         image, plain = MetadataImage(), PlainState()
         for part in (batch_of(start), raw):
             for batch in batches(part):
-                image.take(batch, seen_at=NOW)
+                image.apply_batch(batch, seen_at=NOW)
         plain.replay(start)
         plain.replay(records)
         told = told_by(image.state.topics.by_id.values())

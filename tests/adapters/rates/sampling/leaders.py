@@ -107,7 +107,7 @@ class Watched:
             ]:
                 self.leaders.offsets[key] = self.leaders.offsets.get(key, 0) + records
         await asyncio.sleep(0.02)
-        await self.rates.ask()
+        await self.rates.poll()
         self.rates.first_round.set()
         return self.rates.view
 

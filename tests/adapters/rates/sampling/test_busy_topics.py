@@ -14,7 +14,7 @@ def names(tracks: Collection[Track]) -> list[str]:
 
 def follow(hot: BusyTopics, topics: TopicMap, watched: Collection[str] = ()) -> set[str]:
     gone: set[str] = set()
-    for _ in hot.follow(topics, watched, gone):
+    for _ in hot.update_metadata(topics, watched, gone):
         pass
     return gone
 
@@ -55,7 +55,7 @@ def test_nothing_is_asked_differently_while_nothing_changes() -> None:
     hot = BusyTopics(1e6)
     topics = TopicMap.of([topic("a", (1, 2))])
     follow(hot, topics)
-    hot.turns_of()
+    hot.build_schedule()
     follow(hot, topics)
     assert not hot.is_changed
     follow(hot, topics.updated([topic("a", (1, 2))]))
@@ -77,17 +77,17 @@ def test_topics_that_do_not_fit_take_turns_and_those_on_screen_do_not() -> None:
     follow(hot, TopicMap.of(LARGE), ["large-0000"])
     for each in LARGE[1:28]:
         hot.put(moved(each, 1000.0))
-    every, *turns = hot.turns_of()
+    every, *turns = hot.build_schedule()
     assert names(every) == ["large-0000"]
     assert hot.turns == len(turns) == 3
     assert names(track for turn in turns for track in turn) == [each.name for each in LARGE[1:28]]
     assert max(map(len, turns)) == 9
-    assert hot.is_due_always(hot.tracks["large-0000"])
-    assert not hot.is_due_always(hot.tracks["large-0001"])
+    assert hot.is_sampled_every_tick(hot.tracks["large-0000"])
+    assert not hot.is_sampled_every_tick(hot.tracks["large-0001"])
     assert hot.bytes_per_tick <= 10 * cost
 
 
 def test_when_all_fit_there_are_no_turns() -> None:
     hot = BusyTopics(1e6)
     follow(hot, TopicMap.of([topic("a"), topic("b")]), ["a"])
-    assert [names(tracks) for tracks in hot.turns_of()] == [["a", "b"], []]
+    assert [names(tracks) for tracks in hot.build_schedule()] == [["a", "b"], []]

@@ -23,7 +23,7 @@ def looked(
         if known:
             look.put(name, *zip(*known, strict=True), at)
     verdict: list[IdleLook] = []
-    for _ in quiet.judge(look, verdict):
+    for _ in quiet.classify(look, verdict):
         pass
     return verdict[0]
 

@@ -161,14 +161,14 @@ async def test_of_a_large_cluster_only_what_moves_and_what_is_on_screen_is_asked
         cluster.state.watched = frozenset({"t00007"})
         assert await cluster.tick() is not None
         assert sum(cluster.leaders.asked.values()) == 1
-        await cluster.quiet.ask()
+        await cluster.quiet.poll()
         await cluster.tick()
         assert len(cluster.leaders.asked) == MANY
-        await cluster.quiet.ask()
+        await cluster.quiet.poll()
         view = await cluster.tick(t00500=50)
         assert view.per_s("t00001") == 0
         assert view.per_s("t00500") == 0
-        await cluster.quiet.ask()
+        await cluster.quiet.poll()
         assert "t00500" in cluster.rates.hot.tracks
         view = await cluster.tick(t00500=5)
         assert view.per_s("t00500")
@@ -190,7 +190,7 @@ async def test_a_topic_that_was_on_screen_is_looked_at_anew_when_it_rests(
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     async with watched(*topics) as cluster:
         await cluster.tick()
-        await cluster.quiet.ask()
+        await cluster.quiet.poll()
         cluster.state.watched = frozenset({"t00007"})
         for _ in range(4):
             await cluster.tick(t00007=1000)
@@ -199,7 +199,7 @@ async def test_a_topic_that_was_on_screen_is_looked_at_anew_when_it_rests(
         await cluster.tick()
         assert not cluster.rates.hot.tracks
         for _ in range(3):
-            await cluster.quiet.ask()
+            await cluster.quiet.poll()
             view = await cluster.tick()
         assert not cluster.rates.hot.tracks
         assert view.per_s("t00007") == 0
@@ -218,11 +218,11 @@ async def test_answers_that_say_nothing_new_are_not_read(monkeypatch: pytest.Mon
     async with watched(*topics) as cluster:
         await cluster.tick()
         for _ in range(2):
-            await cluster.quiet.ask()
+            await cluster.quiet.poll()
         assert len(read) == 3, "one answer of each leader, the first time only"
         assert (await cluster.tick()).per_s("t00500") == 0
         await cluster.tick(t00500=50)
-        await cluster.quiet.ask()
+        await cluster.quiet.poll()
         assert len(read) == 6
         assert "t00500" in cluster.rates.hot.tracks
 
@@ -245,7 +245,7 @@ async def test_the_requests_for_idle_topics_are_made_anew_when_they_or_the_movin
             """How often requests were made in so many rounds."""
             before = len(made)
             for _ in range(count):
-                await cluster.quiet.ask()
+                await cluster.quiet.poll()
             return len(made) - before
 
         await cluster.tick()
@@ -270,11 +270,11 @@ async def test_idle_topics_of_a_silent_broker_are_in_doubt() -> None:
     async with watched(*topics) as cluster:
         for _ in range(3):
             await cluster.tick()
-            await cluster.quiet.ask()
+            await cluster.quiet.poll()
         view = await cluster.tick()
         assert view.per_s("t00001") == view.per_s("t00000") == 0
         await cluster.leaders.stubs[2].stop()
-        await cluster.quiet.ask()
+        await cluster.quiet.poll()
         view = await cluster.tick()
         assert view.per_s("t00001") is None
         assert view.per_s("t00000") == 0
@@ -285,12 +285,12 @@ async def test_the_budget_is_kept() -> None:
     async with watched(*topics, budget=5_000) as cluster:
         for _ in range(12):
             await cluster.tick()
-            await cluster.quiet.ask()
+            await cluster.quiet.poll()
         before, seconds = sum(line.bytes for line in cluster.rates.lines.known.values()), 8
         for second in range(seconds):
             await cluster.tick()
             if second % cluster.quiet.period_s() == 0:
-                await cluster.quiet.ask()
+                await cluster.quiet.poll()
         moved = sum(line.bytes for line in cluster.rates.lines.known.values()) - before
         assert 0 < moved < seconds * 5_000 * 1.3
 
@@ -317,7 +317,7 @@ async def test_of_a_large_cluster_the_sums_are_known_when_all_topics_have_been_l
             view = await cluster.tick(**moved)
             assert (view.per_s(CLUSTER), view.per_s(1)) == (None, None)
         while not cluster.rates.knows_what_moves:
-            await cluster.quiet.ask()
+            await cluster.quiet.poll()
             await cluster.tick(**moved)
         for _ in range(3):
             view = await cluster.tick(**moved)
@@ -331,8 +331,8 @@ async def test_a_late_answer_is_no_matter_for_a_topic_made_anew_with_fewer_parti
     monkeypatch.setattr(module, "ANSWERS_S", 0.05)
     async with watched(topic("a", (1,) * 6), brokers=(1,)) as cluster:
         await cluster.tick()
-        line, arrives = cluster.rates.lines.to(1), asyncio.Event()
-        ask = line.ask
+        line, arrives = cluster.rates.lines.for_broker(1), asyncio.Event()
+        ask = line.send
 
         async def ask_slowly(request: Request) -> OffsetsAnswer:
             told = await ask(request)
@@ -352,8 +352,8 @@ async def test_a_late_answer_is_no_matter_for_a_topic_made_anew_with_fewer_parti
 async def test_before_the_topics_are_known_nobody_is_asked() -> None:
     async with watched(topic("a", (1,))) as cluster:
         cluster.rates.snapshot = ClusterSnapshot
-        await cluster.rates.ask()
-        await cluster.quiet.ask()
+        await cluster.rates.poll()
+        await cluster.quiet.poll()
         assert not cluster.leaders.requests
         assert cluster.rates.view.revision == 0
 
@@ -363,10 +363,10 @@ async def test_a_leader_of_idle_topics_that_answers_again_is_no_fault(
 ) -> None:
     monkeypatch.setattr(hot, "SMALL_PARTITIONS", 0)
     async with watched(topic("idle", (2,))) as cluster:
-        cluster.state.failed("throughput", "broker 2", "silent")
+        cluster.state.set_fault("throughput", "broker 2", "silent")
         await cluster.tick()
         assert cluster.leaders.told.reasons("throughput") == ["silent"]
-        await cluster.quiet.ask()
+        await cluster.quiet.poll()
         assert cluster.leaders.told.reasons("throughput") == ["silent", None]
 
 
@@ -375,5 +375,5 @@ async def test_no_fault_is_reported_when_topics_load_before_brokers() -> None:
         early = replace(cluster.leaders.snapshot(), brokers_loaded=False)
         cluster.rates.snapshot = lambda: early
         await cluster.tick()
-        await cluster.quiet.ask()
+        await cluster.quiet.poll()
         assert cluster.leaders.told.reasons("throughput") == []

@@ -37,8 +37,8 @@ async def test_while_nothing_moves_no_topic_is_looked_at_and_the_first_movement_
     async with watched(topic("a", (1, 2)), topic("b", (1, 3, -1))) as cluster:
         cluster.state.watched = frozenset({"a"})
         cluster.leaders.offsets = {("a", 0): 7, ("b", 1): 9}
-        store, line, told = cluster.rates.store, cluster.rates.lines.to(1), list[float]()
-        finish, ask = store.finish, line.ask
+        store, line, told = cluster.rates.store, cluster.rates.lines.for_broker(1), list[float]()
+        finish, ask = store.record_tick, line.send
         looks = list[Tick]()
 
         def finish_noted(tick: Tick, tracks: Mapping[str, Track]) -> Steps[None]:
@@ -83,28 +83,28 @@ async def test_where_no_leader_answers_nothing_is_prepared_for_them_and_they_are
         cluster.state.watched = frozenset({"t00000", "t00001", "t00002"})
         for _ in range(3):
             await cluster.tick()
-            await cluster.quiet.ask()
+            await cluster.quiet.poll()
         assert (await cluster.tick()).per_s("t00500") == 0
         for stub in cluster.leaders.stubs.values():
             await stub.stop()
         tried = Counter[int]()
         for line in cluster.rates.lines.known.values():
-            monkeypatch.setattr(line, "ask", partial(_noted, tried, line.broker, line.ask))
+            monkeypatch.setattr(line, "ask", partial(_noted, tried, line.broker, line.send))
         for _ in range(SILENT_AFTER + 3):
             view = await cluster.tick()
         assert set(tried.values()) == {SILENT_AFTER}
         with monkeypatch.context() as unprepared:
             unprepared.setattr(quiet, "requests_for", None)
-            await cluster.quiet.ask()
+            await cluster.quiet.poll()
         view = await cluster.tick()
         assert view.per_s("t00000") is view.per_s("t00500") is None
         for broker, stub in cluster.leaders.stubs.items():
             await stub.restart()
             cluster.state.pool.retry_now(broker)
-            cluster.rates.lines.to(broker).forgive()
+            cluster.rates.lines.for_broker(broker).reset_failures()
         for _ in range(4):
             view = await cluster.tick()
-            await cluster.quiet.ask()
+            await cluster.quiet.poll()
         assert (view.per_s("t00000"), view.per_s("t00500")) == (0, 0)
 
 

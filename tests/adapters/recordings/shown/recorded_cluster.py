@@ -87,10 +87,10 @@ class RecordedCluster:
         """`groups` and `connectors`, where they are new."""
         studio = self.studio
         picture = replace(self.picture, snapshot=studio.reducer.snapshot, **views)
-        problems = self.judge.look(picture.snapshot, picture.groups, picture.connectors, now=studio.now)
+        problems = self.judge.check(picture.snapshot, picture.groups, picture.connectors, now=studio.now)
         self.picture = replace(picture, problems=problems)
         studio.recorder.picture(self.picture)
-        studio.recorder.beat(SourceHealth(0.1))
+        studio.recorder.tick(SourceHealth(0.1))
         self.lived.append((studio.now, self.picture))
         studio.now += 1
 

@@ -42,7 +42,7 @@ from tests.adapters.recordings.shown.recorded_cluster import (
 def wrong(player: Player) -> list[str]:
     problems = player.shown.problems()
     assert problems is not None
-    return [each.key for each in problems.wrong if each.about.group or each.about.connector]
+    return [each.key for each in problems.counted_problems if each.about.group or each.about.connector]
 
 
 def test_any_moment_is_as_it_was_shown(tmp_path: Path) -> None:
@@ -105,9 +105,9 @@ def test_what_the_profile_ignores_is_not_wrong_in_the_replay(tmp_path: Path) -> 
 def test_problems_of_groups_and_connectors_are_jumped_to_and_on_the_timeline(tmp_path: Path) -> None:
     incident(tmp_path / "r")
     player = Player(Recording(tmp_path / "r"))
-    assert player.look_for_problem()
+    assert player.find_next_problem()
     assert (player.at - BEGAN, wrong(player)) == (20, ["group-stuck:reports"])
-    assert player.look_for_problem()
+    assert player.find_next_problem()
     assert (player.at - BEGAN, wrong(player)) == (40, ["group-stuck:reports", "task-failed:warehouse"])
     assert [story.entry(0).kind for story in player.timeline()] == [Happening.CONNECTOR_FAILED]
     assert player.step()
@@ -120,8 +120,10 @@ def test_no_setting_of_a_connector_is_written() -> None:
     [sink] = connectors(has_failed=True).connectors or ()
     config: dict[str, str | Secret] = {"connection.password": Secret("planted-1"), "harmless": "planted-2"}
     writer, blobs = ShownWriter(), Blobs()
-    news = writer.take(ClusterPicture(connectors=ConnectorsView((replace(sink, config=config),))), blobs, 0.0)
-    written = json.dumps([news, writer.whole(blobs)]).encode() + b"".join(blobs)
+    news = writer.encode_delta(
+        ClusterPicture(connectors=ConnectorsView((replace(sink, config=config),))), blobs, 0.0
+    )
+    written = json.dumps([news, writer.encode_full(blobs)]).encode() + b"".join(blobs)
     assert b"warehouse" in written
     assert b"planted" not in written
 
@@ -135,8 +137,10 @@ def test_only_what_is_new_is_written_and_only_what_is_looked_at_is_decoded(
     quiet = [group(f"quiet-{number}", BEGAN) for number in range(20)]
     for second in range(50):
         blobs = Blobs()
-        state.take(
-            writer.take(ClusterPicture(groups=groups(*quiet, group("z", BEGAN + second))), blobs, second),
+        state.apply_delta(
+            writer.encode_delta(
+                ClusterPicture(groups=groups(*quiet, group("z", BEGAN + second))), blobs, second
+            ),
             blobs,
         )
         assert len(blobs) == (1 if second else 42)
@@ -147,11 +151,11 @@ def test_only_what_is_new_is_written_and_only_what_is_looked_at_is_decoded(
 def test_a_problem_of_a_later_ktui_is_not_taken_for_well() -> None:
     problems = ProblemsView((Problem(Kind.DISK_FULL, About(broker=1), Severity.RED),))
     blobs, state = Blobs(), ShownState()
-    written = ShownWriter().take(ClusterPicture(problems=problems), blobs, 0.0)
-    state.take(written, [blob.replace(b"disk-full", b"on-fire") for blob in blobs])
+    written = ShownWriter().encode_delta(ClusterPicture(problems=problems), blobs, 0.0)
+    state.apply_delta(written, [blob.replace(b"disk-full", b"on-fire") for blob in blobs])
     played = state.problems()
     assert played is not None
-    assert (played.problems, played.not_known, played.is_well) == ((), (UNREADABLE,), False)
+    assert (played.problems, played.not_known, played.is_healthy) == ((), (UNREADABLE,), False)
 
 
 def test_a_recording_from_before_has_none_of_them() -> None:
@@ -169,10 +173,10 @@ def test_groups_that_are_read_all_the_time_are_written_in_turn_and_one_that_gets
         read = {f"g{n}": replace(made, name=f"g{n}", read_at=second) for n in range(30)}
         if second == 39:
             read["g7"] = group("g7", second, is_stuck=True)
-        written = {detail.name: detail for detail in pacer.due(read, second)}
+        written = {detail.name: detail for detail in pacer.throttle(read, second)}
         count += sum(detail is not before.get(name) for name, detail in written.items()) if second else 0
         before = written
     assert 100 * count <= (SAVED_S + 40) * PARTITIONS_PER_S
     assert min(detail.read_at or 0 for detail in before.values()) >= 39 - 3_000 / PARTITIONS_PER_S
     assert (before["g7"], pacer.is_behind) == (read["g7"], True)
-    assert set(pacer.due(read, 60)) == set(read.values())
+    assert set(pacer.throttle(read, 60)) == set(read.values())

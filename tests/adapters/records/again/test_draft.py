@@ -42,7 +42,7 @@ async def opened(stub: StubRegistry | None = None, **fields: Any) -> Draft:
 
 def changed(draft: Draft, name: str, old: str, new: str) -> Edited:
     assert old in draft.texts[name]
-    return draft.edited({name: draft.texts[name].replace(old, new)})
+    return draft.apply_edits({name: draft.texts[name].replace(old, new)})
 
 
 @pytest.mark.parametrize(
@@ -61,7 +61,7 @@ def changed(draft: Draft, name: str, old: str, new: str) -> Edited:
 async def test_what_is_not_edited_keeps_its_bytes_and_steers_no_terminal(data: bytes | None) -> None:
     draft = await opened(key=data, value=data, headers=ODD_HEADERS)
     assert all(text.replace("\n", "").isprintable() for text in draft.texts.values())
-    edited = draft.edited(draft.texts)
+    edited = draft.apply_edits(draft.texts)
     assert edited.record is not None
     new = edited.record
     assert (new.key, new.value, new.headers, new.partition, edited.differences) == (
@@ -90,7 +90,9 @@ async def test_only_what_was_edited_differs(value: bytes) -> None:
 async def test_differences_are_told_by_field() -> None:
     draft = await opened(value=b'{"amount":194,"items":[{"n":1}],"gone":true}', headers=ODD_HEADERS)
     headers = draft.texts["headers"].removeprefix("n\n") + "\nfixed=yes"
-    edited = draft.edited({"value": '{"amount":294,"items":[{"n":1.0},2]}', "headers": headers, "key": "c43"})
+    edited = draft.apply_edits(
+        {"value": '{"amount":294,"items":[{"n":1.0},2]}', "headers": headers, "key": "c43"}
+    )
     assert edited.differences == (
         "key: c42 → c43", "partition: 4 → chosen by key", "amount: 194 → 294", "items[0].n: 1 → 1.0",
         "items[1] added: 2",
@@ -121,7 +123,7 @@ async def test_of_two_long_headers_that_look_alike_the_one_that_is_left_is_sent(
     headers = (("trace", b"a" * 2_000), ("trace", b"b" * 2_000))
     draft = await opened(headers=headers)
     for line, header in zip(draft.texts["headers"].split("\n"), headers, strict=True):
-        new = draft.edited({"headers": line}).record
+        new = draft.apply_edits({"headers": line}).record
         assert new is not None
         assert new.headers == (header,)
 
@@ -143,7 +145,7 @@ async def test_of_long_texts_the_place_is_shown_where_they_differ() -> None:
 
 async def test_each_fault_stands_at_its_text() -> None:
     draft = await opened(key=b"\xff")
-    edited = draft.edited({"key": "f", "value": '{\n"id": }', "headers": "x", "partition": "-1"})
+    edited = draft.apply_edits({"key": "f", "value": '{\n"id": }', "headers": "x", "partition": "-1"})
     assert edited.record is None
     assert edited.faults.keys() == {"key", "value", "headers", "partition"}
     assert edited.faults["value"].startswith("invalid JSON at line 2")
@@ -160,7 +162,7 @@ async def test_by_the_schema_that_wrote_it(stub: StubRegistry, in_header: bool) 
     read = fastavro.schemaless_reader(io.BytesIO(value[len(before) :]), ORDER, None)
     assert read == {**CONTENT, "customer": "c43"}
     assert "id: expected long" in changed(draft, "value", '"id": 7', '"id": "x"').faults["value"]
-    assert draft.edited({"value": json.dumps(json.loads(draft.value.text))}).differences == ()
+    assert draft.apply_edits({"value": json.dumps(json.loads(draft.value.text))}).differences == ()
 
 
 async def test_a_field_that_its_schema_does_not_know_is_not_lost_in_silence(stub: StubRegistry) -> None:
@@ -184,6 +186,6 @@ async def test_what_cannot_be_written_again_goes_as_it_is(stub: StubRegistry) ->
     for why, draft in drafts.items():
         assert (draft.value.form, draft.value.text) == (Form.FIXED, "")
         assert why in draft.value.note
-        new = draft.edited({"value": "other"}).record
+        new = draft.apply_edits({"value": "other"}).record
         assert new is not None
         assert new.value == draft.original.value

@@ -150,7 +150,7 @@ def test_masks_hide_fields_whether_they_fit_their_type_or_not() -> None:
     text = read(b"\xfe\xff\xff\xff\x0f" + b"\x0447" + b"\1\0\0\0\2\0\0\0\3\0\0\0" + b"\x0e")
     assert json.loads(text)["born"] == (1 << 31) - 1
     masks = Masks([MaskRule("t", name) for name in (".born", ".paid", ".term")])
-    masked = masks.applied(Reading(text, TextForm.AVRO, schema="schema 1"), "t", RecordPart.VALUE)
+    masked = masks.apply(Reading(text, TextForm.AVRO, schema="schema 1"), "t", RecordPart.VALUE)
     assert json.loads(masked.text) == {"born": "***", "paid": "***", "term": "***", "id": 7}
 
 

@@ -24,7 +24,7 @@ def record(key: bytes | None, value: bytes | None, topic: str = OFFSETS) -> Reco
 
 
 def fields(key: bytes, value: bytes, topic: str = OFFSETS) -> Any:
-    reading = Decoder().part_of(record(key, value, topic), RecordPart.VALUE)
+    reading = Decoder().read_part(record(key, value, topic), RecordPart.VALUE)
     assert reading.form is TextForm.KAFKA
     return json.loads(reading.text)
 
@@ -45,7 +45,7 @@ def fields(key: bytes, value: bytes, topic: str = OFFSETS) -> Any:
 )
 def test_a_commit_in_each_version(value: bytes, more: dict[str, Any]) -> None:
     assert fields(COMMIT_KEY, value) == {"offset": 42, "metadata": "m", "commitTimestamp": 99, **more}
-    key = Decoder().part_of(record(COMMIT_KEY, value), RecordPart.KEY)
+    key = Decoder().read_part(record(COMMIT_KEY, value), RecordPart.KEY)
     assert json.loads(key.text) == {"group": "g", "topic": "t", "partition": 7, "type": "OffsetCommit"}
 
 
@@ -75,20 +75,20 @@ def test_a_transaction_says_its_state_in_words() -> None:
 def test_what_is_no_such_record_stays_as_it_is() -> None:
     """Other topics, newer kinds, tombstones, and bytes that somebody else put there."""
     chance, decoder = random.Random(7), Decoder()
-    assert decoder.part_of(record(COMMIT_KEY, b"x", "mine"), RecordPart.VALUE).text == "x"
-    assert decoder.part_of(record(b"\0\x7f\0\1g", b"x"), RecordPart.VALUE).text == "x"
-    assert decoder.part_of(record(COMMIT_KEY, None), RecordPart.VALUE).form is TextForm.NULL
+    assert decoder.read_part(record(COMMIT_KEY, b"x", "mine"), RecordPart.VALUE).text == "x"
+    assert decoder.read_part(record(b"\0\x7f\0\1g", b"x"), RecordPart.VALUE).text == "x"
+    assert decoder.read_part(record(COMMIT_KEY, None), RecordPart.VALUE).form is TextForm.NULL
     for _ in range(2_000):
         key = bytes((0, chance.randrange(24))) + chance.randbytes(chance.randrange(12))
         value = bytes((0, chance.randrange(5))) + chance.randbytes(chance.randrange(60))
         for made in (record(key, value), record(COMMIT_KEY, value), record(GROUP_KEY, value)):
             for part in RecordPart:
-                assert decoder.part_of(made, part).text is not None
+                assert decoder.read_part(made, part).text is not None
 
 
 def test_a_mask_holds_for_fields_of_such_records() -> None:
     rule = MaskRule(OFFSETS, "metadata")
     value = struct.pack(">hqh6sq", 0, 42, 6, b"secret", 99)
-    reading = Decoder(masks=Masks((rule,))).part_of(record(COMMIT_KEY, value), RecordPart.VALUE)
+    reading = Decoder(masks=Masks((rule,))).read_part(record(COMMIT_KEY, value), RecordPart.VALUE)
     assert "secret" not in reading.text
     assert '"offset":42' in reading.text

@@ -113,7 +113,7 @@ def test_masks_hide_the_field_also_beside_such_values_and_in_what_is_not_decoded
     one.inner.packed.type_url, one.inner.packed.value = "x/shop.Gone", order(card="4713").SerializeToString()
     rules = [MaskRule("t", field) for field in (".card", ".orders[].card", ".inner.packed.card", ".until")]
     text = read(b"\0" + one.SerializeToString())
-    masked = Masks(rules).applied(Reading(text, TextForm.PROTOBUF, schema="schema 1"), "t", RecordPart.VALUE)
+    masked = Masks(rules).apply(Reading(text, TextForm.PROTOBUF, schema="schema 1"), "t", RecordPart.VALUE)
     found = json.loads(masked.text)
     assert (found["card"], found["orders"][0]["card"], found["until"]) == ("***", "***", "***")
     assert found["inner"]["packed"] == {"@type": "x/shop.Gone", "value": "***"}

@@ -67,7 +67,7 @@ async def test_an_id_that_means_another_schema_in_the_context_of_the_topic(is_st
         for topic, content, text in (("elsewhere", b"\x04", "2"), ("orders", b"\x04c2", '"c2"')):
             written = record(value=framed(5, content))._replace(topic=topic)
             await decoder.prepare([written])
-            assert decoder.part_of(written, RecordPart.VALUE).text == text
+            assert decoder.read_part(written, RecordPart.VALUE).text == text
 
 
 async def test_a_subject_that_may_not_be_read_hides_no_schema() -> None:
@@ -93,14 +93,14 @@ async def test_records_that_only_begin_as_if_they_had_schemas_are_not_asked_abou
         decoder = Decoder(SchemaRegistry(stub.url))
         numbers = [record(value=framed(number, b"own")) for number in range(1_000, 1_300)]
         for one in numbers:
-            decoder.part_of(one, RecordPart.VALUE)
+            decoder.read_part(one, RecordPart.VALUE)
         await decoder.prepare(numbers)
         assert len(set(stub.asked)) == 20
-        reading = decoder.part_of(numbers[-1], RecordPart.VALUE)
+        reading = decoder.read_part(numbers[-1], RecordPart.VALUE)
         assert reading.note == "the first 20 schema IDs found in these records are not in the registry"
         written = record(value=framed(7, b"\x04c2"))._replace(topic="elsewhere")
         await decoder.prepare([written])
-        assert decoder.part_of(written, RecordPart.VALUE).text == '"c2"'
+        assert decoder.read_part(written, RecordPart.VALUE).text == '"c2"'
 
 
 async def test_a_registry_that_does_not_answer_is_asked_for_one_schema_at_a_time() -> None:
@@ -164,7 +164,7 @@ def test_what_was_sent_to_one_server_is_not_sent_to_the_next() -> None:
         second.add(1, '"string"')
         client = RegistryClient(f"{first.url},{second.url}", 5)
         with pytest.raises(Unanswered):
-            client.ask("it", "/subjects/a/versions", sent={})
+            client.request("it", "/subjects/a/versions", sent={})
         assert client.schema(1).text == '"string"'
         assert (first.asked, second.asked) == (["/subjects/a/versions"], ["/schemas/ids/1"])
 
@@ -184,4 +184,4 @@ async def test_protobuf_of_apicurios_serializers_names_its_message(name: bytes) 
         written = record(value=before + b"\x0a\x02c2")
         draft = await draft_of(written, Decoder(SchemaRegistry(stub.url)), RegistryClient(stub.url, 5))
         assert json.loads(draft.texts["value"]) == {"shop": "c2"}
-        assert draft.value.bytes_of('{"shop": "c3"}') == before + b"\x0a\x02c3"
+        assert draft.value.serialize('{"shop": "c3"}') == before + b"\x0a\x02c3"

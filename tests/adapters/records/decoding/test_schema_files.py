@@ -42,7 +42,7 @@ LINE = b'{"first":{"sku":"a"}}'
 
 async def read_again(file: SchemaFile, line: bytes = LINE, before: bytes = b"") -> Reading:
     """What is written by the file, as a tail reads it. `before`: what stands in front of it."""
-    record = TextLines(encoders=file_encoders([file], "orders")).record(line, 1)
+    record = TextLines(encoders=file_encoders([file], "orders")).parse_line(line, 1)
     assert record is not None
     assert record.value is not None
     decoder = Decoder(SchemaRegistry(None, files=[file]))

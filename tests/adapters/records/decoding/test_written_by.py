@@ -132,7 +132,7 @@ async def test_a_condition_on_fields_sees_the_headers(stub: StubRegistry) -> Non
     stub.add(str(GUID), {"type": "record", "name": "O", "fields": [{"name": "id", "type": "int"}]})
     registry = SchemaRegistry(stub.url)
     await registry.ready([GUID])
-    wanted = parse_filter(".id == 7", 0).reading_by(JsonValues(registry, lambda line: None))
+    wanted = parse_filter(".id == 7", 0).with_decoders(JsonValues(registry, lambda line: None))
     headers = (("__value_schema_id", IN_HEADER),)
     values = (b"\x0e", b"\x10")
     found = [

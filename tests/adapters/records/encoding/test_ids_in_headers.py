@@ -50,7 +50,7 @@ def context(headers: Any) -> SerializationContext:
 
 def test_what_ktui_writes(stub: StubRegistry, client: SchemaRegistryClient) -> None:
     encoders = newest_encoders(RegistryClient(stub.url, 5), "orders", in_headers=True)
-    record = TextLines(headers=(("a", b"1"),), encoders=encoders).record(b'{"name": "long enough"}', 1)
+    record = TextLines(headers=(("a", b"1"),), encoders=encoders).parse_line(b'{"name": "long enough"}', 1)
     assert record == NewRecord(b"\x16long enough", None, (("a", b"1"), NAMED))
     read = AvroDeserializer(client, conf=BY_TOPIC)
     assert read(record.value, context([*record.headers])) == {"name": "long enough"}
@@ -67,7 +67,7 @@ async def test_what_the_others_write(stub: StubRegistry, client: SchemaRegistryC
     decoder = Decoder(SchemaRegistry(stub.url))
     record = Record("orders", 0, 0, 0, TimestampType.CREATE, None, data, tuple(headers))
     await decoder.prepare([record])
-    assert decoder.part_of(record, RecordPart.VALUE).text == '{"name":"long enough"}'
+    assert decoder.read_part(record, RecordPart.VALUE).text == '{"name":"long enough"}'
 
 
 def test_a_registry_without_guids(stub: StubRegistry) -> None:

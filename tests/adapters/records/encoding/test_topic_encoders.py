@@ -38,20 +38,22 @@ def encoders(stub: StubRegistry) -> TopicEncoders:
 
 def test_a_line_is_a_value(stub: StubRegistry) -> None:
     lines = TextLines(separator=b":", encoders=encoders(stub))
-    assert lines.record(b'c42:{"id": 7}\r', 1) == NewRecord(SEVEN, b"c42")
-    assert lines.record(b" ", 2) is None
+    assert lines.parse_line(b'c42:{"id": 7}\r', 1) == NewRecord(SEVEN, b"c42")
+    assert lines.parse_line(b" ", 2) is None
     with_keys(stub)
     lines = TextLines(separator=b":", encoders=encoders(stub))
     for key in (b"c42", b'"c42"'):
-        assert lines.record(key + b':{"id": 7}', 1) == NewRecord(SEVEN, KEY)
+        assert lines.parse_line(key + b':{"id": 7}', 1) == NewRecord(SEVEN, KEY)
 
 
 def test_a_line_may_be_a_whole_record(stub: StubRegistry) -> None:
     with_keys(stub)
     lines = JsonLines(encoders=encoders(stub))
     for value in ({"id": 7}, '{"id": 7}'):
-        assert lines.record(json.dumps({"key": "c42", "value": value}).encode(), 1) == NewRecord(SEVEN, KEY)
-    assert lines.record(b'{"key": "c42", "value": null}', 1) == NewRecord(None, KEY)
+        assert lines.parse_line(json.dumps({"key": "c42", "value": value}).encode(), 1) == NewRecord(
+            SEVEN, KEY
+        )
+    assert lines.parse_line(b'{"key": "c42", "value": null}', 1) == NewRecord(None, KEY)
 
 
 def test_what_was_decoded_is_written_by_the_schema_of_this_topic(stub: StubRegistry) -> None:
@@ -60,14 +62,14 @@ def test_what_was_decoded_is_written_by_the_schema_of_this_topic(stub: StubRegis
         "key": "k", "value": {"base64": "AAAAAAkO"}, "decoded": {"value": {"id": 7}},
         "headers": [["__value_schema_id", "x"], ["a", "1"], ["__key_schema_id", "y"]],
     }  # fmt: skip
-    assert lines.record(json.dumps(given).encode(), 1) == NewRecord(
+    assert lines.parse_line(json.dumps(given).encode(), 1) == NewRecord(
         SEVEN, b"k", (("a", b"1"), ("__key_schema_id", b"y"))
     )
     given["decoded"] = {"value_not_decoded": "schema 9 is not in the registry"}
     with pytest.raises(
         ConfigError, match="line 1: the value was not decoded when it was exported: schema 9 is not"
     ):
-        lines.record(json.dumps(given).encode(), 1)
+        lines.parse_line(json.dumps(given).encode(), 1)
 
 
 @pytest.mark.parametrize(
@@ -85,7 +87,7 @@ def test_what_was_decoded_is_written_by_the_schema_of_this_topic(stub: StubRegis
 )
 def test_a_line_that_does_not_fit(stub: StubRegistry, line: bytes, complaint: str) -> None:
     with pytest.raises(ConfigError) as told:
-        TextLines(encoders=encoders(stub)).record(line, 3)
+        TextLines(encoders=encoders(stub)).parse_line(line, 3)
     assert str(told.value).startswith(complaint)
 
 
@@ -120,7 +122,7 @@ def test_rules_for_writing_are_not_passed_over(stub: StubRegistry) -> None:
         "domainRules": [{**encrypt, "mode": "READ"}],
         "migrationRules": [{**encrypt, "mode": "UPGRADE"}],
     }
-    assert encoders(stub).value_of_line(b'{"id": 7}') == SEVEN
+    assert encoders(stub).encode_value(b'{"id": 7}') == SEVEN
 
 
 def test_subjects_that_are_not_named_after_the_topic(stub: StubRegistry) -> None:
@@ -128,7 +130,7 @@ def test_subjects_that_are_not_named_after_the_topic(stub: StubRegistry) -> None
     client = RegistryClient(stub.url, 5)
     others = newest_encoders(client, "copy", key_subject="orders-key", value_subject="orders-value")
     lines = TextLines(separator=b":", encoders=others, null=b"null")
-    assert lines.record(b'c42:{"id": 7}', 1) == NewRecord(SEVEN, KEY)
-    assert lines.record(b"c42:null", 1) == NewRecord(None, KEY)
+    assert lines.parse_line(b'c42:{"id": 7}', 1) == NewRecord(SEVEN, KEY)
+    assert lines.parse_line(b"c42:null", 1) == NewRecord(None, KEY)
     with pytest.raises(Absent, match=r"subject shop\.Id is not in the registry"):
         newest_encoders(client, "orders", key_subject="shop.Id")

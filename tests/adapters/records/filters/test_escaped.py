@@ -40,6 +40,6 @@ def test_a_text_is_found_however_json_writes_it(text: str, written: str, codec: 
 
 def test_a_search_before_decoding_looks_for_every_form() -> None:
     """Also for texts in which no three letters are the same in all forms."""
-    assert parse_filter("a/b key=k", 0).ways == ((b"a/b", b"\x02k"), (rb"a\/b", b"\x02k"))
-    assert parse_filter("c42-eu", 0).ways == ((b"c42-eu",),)
-    assert parse_filter("a/b or .sum>5", 0).ways == ()
+    assert parse_filter("a/b key=k", 0).needle_sets == ((b"a/b", b"\x02k"), (rb"a\/b", b"\x02k"))
+    assert parse_filter("c42-eu", 0).needle_sets == ((b"c42-eu",),)
+    assert parse_filter("a/b or .sum>5", 0).needle_sets == ()

@@ -20,7 +20,7 @@ def is_found(typed: str, name: str, value: bytes | None) -> bool:
     """By the conditions, and then also by the search in bytes that comes before them."""
     wanted = parse_filter(f"trace:id={typed}", 0)
     holds = wanted.holds(record(headers=(("other", b"x"), (name, value))))
-    assert not holds or any(all(needle in (value or b"") for needle in way) for way in wanted.ways)
+    assert not holds or any(all(needle in (value or b"") for needle in way) for way in wanted.needle_sets)
     return holds
 
 

@@ -77,7 +77,7 @@ def keys(number: int) -> list[bytes]:
 def test_every_partitioner_is_learned(name: str, count: int) -> None:
     learner = Learner(count)
     for key in keys(600):
-        learner.hear(partition_of(name, key, count), key)
+        learner.observe(partition_of(name, key, count), key)
     found = learner.evidence(b"wanted")
     assert found.partition == partition_of(name, b"wanted", count)
     assert found.partitioner is not None
@@ -91,18 +91,18 @@ def test_of_one_partition_nothing_is_learned() -> None:
 def test_few_keys_are_no_evidence() -> None:
     learner = Learner(12)
     for key in keys(5) * 100:
-        learner.hear(partition_of("murmur2", key, 12), key)
+        learner.observe(partition_of("murmur2", key, 12), key)
     found = learner.evidence(b"x")
     assert found.partition is None
     assert found.why_all == "too few keys to identify the partitioner (5 distinct keys in 500 samples)"
-    learner.hear(3, None)
+    learner.observe(3, None)
     assert learner.samples == 500
 
 
 def test_a_minority_is_seen() -> None:
     learner = Learner(12)
     for number, key in enumerate(keys(600)):
-        learner.hear(partition_of("crc32" if number % 10 == 0 else "murmur2", key, 12), key)
+        learner.observe(partition_of("crc32" if number % 10 == 0 else "murmur2", key, 12), key)
     found = learner.evidence(b"x")
     assert found.partition is None
     assert found.partitioner is None
@@ -114,7 +114,7 @@ def test_a_minority_is_seen() -> None:
 def test_an_expanded_topic_is_named() -> None:
     learner = Learner(12)
     for number, key in enumerate(keys(600)):
-        learner.hear(partition_of("murmur2", key, 6 if number < 300 else 12), key)
+        learner.observe(partition_of("murmur2", key, 6 if number < 300 else 12), key)
     found = learner.evidence(b"x")
     assert found.partition is None
     assert found.why_all is not None
@@ -130,7 +130,7 @@ def test_to_say_why_no_key_is_hashed_for_every_number_of_partitions(monkeypatch:
 
     learner, chance = Learner(1_000), random.Random(6)
     for number, key in enumerate(keys(600)):
-        learner.hear(partition_of("murmur2", key, 1_000) if number % 3 else chance.randrange(1_000), key)
+        learner.observe(partition_of("murmur2", key, 1_000) if number % 3 else chance.randrange(1_000), key)
     monkeypatch.setitem(PARTITIONERS, "murmur2", (counted, PARTITIONERS["murmur2"][1]))  # type: ignore[arg-type]
     assert "several partitioners" in str(learner.evidence(b"x").why_all)
     assert len(hashed) <= 2 * 600
@@ -139,21 +139,21 @@ def test_to_say_why_no_key_is_hashed_for_every_number_of_partitions(monkeypatch:
 def test_random_places_fit_nothing() -> None:
     learner, chance = Learner(12), random.Random(5)
     for key in keys(600):
-        learner.hear(chance.randrange(12), key)
+        learner.observe(chance.randrange(12), key)
     assert learner.evidence(b"x").why_all == "no known partitioner matches the 600 sampled keys"
 
 
 def test_looking_while_reading_gets_rarer() -> None:
     learner = Learner(12)
-    assert [learner.looks(3), learner.looks(100)] == [3, 8]
-    taken = sum(learner.looks(100) for _ in range(10_000))
+    assert [learner.claim_samples(3), learner.claim_samples(100)] == [3, 8]
+    taken = sum(learner.claim_samples(100) for _ in range(10_000))
     assert 500 + 1_000_000 / 64 - 20 <= taken <= 500 + 1_000_000 / 64 + 20
 
 
 def test_a_contradiction_while_reading_widens() -> None:
     learner = Learner(12)
     for key in keys(300):
-        learner.hear(partition_of("murmur2", key, 12), key)
+        learner.observe(partition_of("murmur2", key, 12), key)
     assert learner.evidence(b"x").partition is not None
-    learner.hear((partition_of("murmur2", b"odd", 12) + 1) % 12, b"odd")
+    learner.observe((partition_of("murmur2", b"odd", 12) + 1) % 12, b"odd")
     assert learner.evidence(b"x").partition is None

@@ -39,8 +39,8 @@ def test_a_topic_that_was_made_again_is_read_when_the_tail_begins_again() -> Non
     tail._apply_metadata(topic(b"A", partitions=2, epoch=5))
     tail._apply_metadata(topic(b"B"))
     assert tail.state.stopped is StopReason.DELETED
-    tail.state.restart_places()
-    tail.begin_again(UNASKED, UNASKED)
+    tail.state.reset_positions()
+    tail.reset(UNASKED, UNASKED)
     tail._apply_metadata(topic(b"B"))
     assert tail.state.stopped is None
     assert [(cursor.partition, cursor.leader_epoch) for cursor in tail.state.cursors.values()] == [(0, 0)]
@@ -54,7 +54,7 @@ def test_a_lower_leader_epoch_is_believed_when_the_higher_one_is_refused_again_a
     tail._apply_metadata(topic(None))
     assert cursor.leader_epoch == 5
     for _ in range(5):
-        cursor.failed(0.0, "UNKNOWN_LEADER_EPOCH", pause_s=0.1)
+        cursor.mark_failed(0.0, "UNKNOWN_LEADER_EPOCH", pause_s=0.1)
     tail._apply_metadata(topic(None))
     assert cursor.leader_epoch == 0
 
@@ -98,5 +98,5 @@ async def test_the_last_records_are_those_next_to_the_end(
 )
 async def test_the_end_by_a_number_of_records_is_told_in_english(most: int, said: str) -> None:
     run = TailContext(TailSpec("t", max_records=most), Keeper(1 << 20, None))
-    await run.give([Record("t", 0, n, 1, TimestampType.CREATE, b"k", b"v") for n in range(3)])
+    await run.deliver([Record("t", 0, n, 1, TimestampType.CREATE, b"k", b"v") for n in range(3)])
     assert (run.matched, run.sentence) == (most, said)

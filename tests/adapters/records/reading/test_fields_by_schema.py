@@ -58,20 +58,20 @@ async def given(run: TailContext) -> list[int]:
         if found.missing is not None:
             await asyncio.wait_for(found.missing.over(), 20)
         if found.matched:
-            await run.give(found.matched)
+            await run.deliver(found.matched)
     return [record.offset for record in run.receiver.window()]
 
 
 async def test_fields_are_read_by_the_schema_and_what_cannot_be_is_told(registry: StubRegistry) -> None:
     run = TailContext(TailSpec("t"), Keeper(1 << 20, None))
     by_schema = JsonValues(SchemaRegistry(registry.url), run.note)
-    run.spec = TailSpec("t", filter=parse_filter(WANTED, 0).reading_by(by_schema))
+    run.spec = TailSpec("t", filter=parse_filter(WANTED, 0).with_decoders(by_schema))
     assert await given(run) == [2, 5, 8, 9]
     assert run.view().notes == (
         "Some values could not be decoded, so field conditions do not match them: schema 8 is not in the "
         "registry.",
     )
-    run.spec = TailSpec("t", filter=parse_filter(f"!({WANTED})", 0).reading_by(by_schema))
+    run.spec = TailSpec("t", filter=parse_filter(f"!({WANTED})", 0).with_decoders(by_schema))
     run.receiver.restart(None)
     assert await given(run) == [0, 1, 3, 4, 6, 7, 10]
 

@@ -60,7 +60,7 @@ async def found(text: str, url: str | None, codec: int = 0) -> tuple[list[int], 
     for step in scan(job(batches(codec)), run):
         if step.missing is not None:
             await step.missing.over()
-        await run.give(step.matched)
+        await run.deliver(step.matched)
     return [record.offset for record in run.receiver.window()], run.view().notes
 
 
@@ -79,7 +79,7 @@ async def test_keys_with_a_schema_are_found_behind_a_record_without_a_key(
     for step in scan(job(data), run):
         if step.missing is not None:
             await step.missing.over()
-        await run.give(step.matched)
+        await run.deliver(step.matched)
     assert [record.offset for record in run.receiver.window()] == [1]
 
 
@@ -121,7 +121,7 @@ async def test_with_a_schema_in_a_file(tmp_path: Path, text: str, offsets: list[
     for step in scan(job(data), run):
         if step.missing is not None:
             await step.missing.over()
-        await run.give(step.matched)
+        await run.deliver(step.matched)
     assert [record.offset for record in run.receiver.window()] == offsets
 
 
@@ -154,14 +154,14 @@ def learned(name: str) -> Learner:
     learner = Learner(12)
     for number in range(300):
         key = b"customer-%d" % number
-        learner.hear(partition_of(name, key, 12), key)
+        learner.observe(partition_of(name, key, 12), key)
     return learner
 
 
 def test_where_a_key_lies_that_a_schema_was_used_for_is_not_known() -> None:
     learner = learned("murmur2")
     key = framed(1, b"\x06c42")
-    learner.hear(partition_of("murmur2", key, 12), key)
+    learner.observe(partition_of("murmur2", key, 12), key)
     assert learner.is_contradicted
     assert learner.evidence(b"c42").why_all == "keys use a schema, so the key's partition is unknown"
     assert learner.evidence(key).partition == partition_of("murmur2", key, 12)
@@ -169,7 +169,7 @@ def test_where_a_key_lies_that_a_schema_was_used_for_is_not_known() -> None:
 
 def test_librdkafka_puts_empty_keys_anywhere() -> None:
     by_librdkafka, by_java = learned("crc32"), learned("murmur2")
-    by_librdkafka.hear(7, b"")
+    by_librdkafka.observe(7, b"")
     assert by_librdkafka.evidence(b"c42").partition is not None
     assert by_librdkafka.evidence(b"").why_all == "librdkafka sends empty keys to any partition"
     assert by_java.evidence(b"").partition == partition_of("murmur2", b"", 12)

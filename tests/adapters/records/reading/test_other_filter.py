@@ -35,12 +35,12 @@ async def test_what_the_last_filter_left_out(before: str, after: str, is_told: b
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST, parse_filter(before, 0)), None)
     run = tail._context
     run.count_seen(10 if before else 1)
-    await run.give([Record("t", 1, 7, 1, TimestampType.CREATE, b"c1", b"a")])
+    await run.deliver([Record("t", 1, 7, 1, TimestampType.CREATE, b"c1", b"a")])
     tail.want(replace(tail.spec, filter=parse_filter(after, 0)))
     await asyncio.sleep(0.01)
     assert run.filter.text == after
     assert any("were not searched" in note for note in run.view().notes) is is_told
-    tail._context.restart_places()
+    tail._context.reset_positions()
     assert run.view().notes == ()
 
 
@@ -50,7 +50,7 @@ async def test_what_was_left_out_is_read_again_unless_it_is_much(read: int, posi
     run = tail._context
     run.cursors[0] = PartitionCursor(0, leader=1, start=500, position=500 + read)
     run.count_seen(read)
-    await run.give([Record("t", 0, 7, 1, TimestampType.CREATE, b"c1", b"a")])
+    await run.deliver([Record("t", 0, 7, 1, TimestampType.CREATE, b"c1", b"a")])
     tail.want(replace(tail.spec, filter=parse_filter("", 0)))
     await asyncio.sleep(0.01)
     assert run.cursors[0].position == position
@@ -61,7 +61,9 @@ async def test_what_was_left_out_is_read_again_unless_it_is_much(read: int, posi
 async def test_a_tail_that_has_ended_shows_what_another_filter_leaves_of_it() -> None:
     views: asyncio.Queue[TailSnapshot] = asyncio.Queue()
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST), views.put_nowait)
-    await tail._context.give([Record("t", 1, n, 1, TimestampType.CREATE, b"c%d" % n, b"a") for n in range(3)])
+    await tail._context.deliver(
+        [Record("t", 1, n, 1, TimestampType.CREATE, b"c%d" % n, b"a") for n in range(3)]
+    )
     tail._context.finish(StopReason.INTERRUPT, "Reading was stopped.")
     tail.want(replace(tail.spec, filter=parse_filter("key=c1", 0)))
     view = await asyncio.wait_for(views.get(), PATIENCE_S)
@@ -75,7 +77,7 @@ async def test_a_filter_that_would_never_end_says_so_and_leaves_what_is_kept(
     monkeypatch.setattr(expressions, "PATIENCE_S", 0.1)
     views: asyncio.Queue[TailSnapshot] = asyncio.Queue()
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST), views.put_nowait)
-    await tail._context.give([Record("t", 1, 7, 1, TimestampType.CREATE, b"c1", b"a" * 60)])
+    await tail._context.deliver([Record("t", 1, 7, 1, TimestampType.CREATE, b"c1", b"a" * 60)])
     if has_ended:
         tail._context.finish(StopReason.END, "All records were read.")
     tail.want(replace(tail.spec, filter=parse_filter(r"value~(\w|\w\w)+[!?]", 0)))

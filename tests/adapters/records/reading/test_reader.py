@@ -102,8 +102,10 @@ async def test_what_takes_long_in_some_values_is_found_all_the_same(monkeypatch:
     """Beside the loop; no record is looked at twice."""
     monkeypatch.setattr(expressions, "LIMIT_S", 1e-6)
     settled: list[int] = []
-    settle = TakesTooLong.settle
-    monkeypatch.setattr(TakesTooLong, "settle", lambda slow: (settled.append(len(slow.text)), settle(slow)))
+    settle = TakesTooLong.retry_search
+    monkeypatch.setattr(
+        TakesTooLong, "retry_search", lambda slow: (settled.append(len(slow.text)), settle(slow))
+    )
     run, cursor, reader = of_one()
     run.spec = TailSpec("t", EARLIEST, parse_filter("value~a+b+!", 0))
     reader._claim_partitions()
@@ -176,7 +178,7 @@ async def test_a_generation_that_is_over_gives_nothing() -> None:
     run, cursor, reader = of_one()
     reader._claim_partitions()
     jobs = reader._process_response(answer(DATA), [cursor])
-    run.restart_places()
+    run.reset_positions()
     await reader._scan_or_fail(jobs, run.generation - 1)
     assert (run.seen, cursor.position) == (0, None)
 

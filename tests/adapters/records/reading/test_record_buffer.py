@@ -63,8 +63,8 @@ async def test_what_a_filter_cannot_see_of_a_long_value_is_counted() -> None:
     await keeper.take([record(1), record(2, size=101), record(3, size=102)])
     assert keeper.restart(parse_filter("key=odd value*=w", 0)) == 3
     assert (keeper.shown, keeper.unsure) == (0, 2)
-    assert parse_filter("value*=w", 0).looks_at_values
-    assert not parse_filter("key=odd time>=-5m", 1_700_000_000_000).looks_at_values
+    assert parse_filter("value*=w", 0).inspects_values
+    assert not parse_filter("key=odd time>=-5m", 1_700_000_000_000).inspects_values
 
 
 async def test_one_record_larger_than_all_memory() -> None:

@@ -20,10 +20,10 @@ class Wanted:
         self.heard: list[bytes | None] = []
         self._looks = looks
 
-    def looks(self, records: int) -> int:
+    def claim_samples(self, records: int) -> int:
         return min(self._looks, records)
 
-    def hear(self, partition: int, key: bytes | None) -> None:
+    def observe(self, partition: int, key: bytes | None) -> None:
         self.heard.append(key)
 
 

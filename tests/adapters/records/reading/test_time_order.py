@@ -72,11 +72,11 @@ def test_by_time_and_in_the_order_of_each_partition(seed: int, monkeypatch: pyte
 
 def test_a_partition_with_more_than_its_share_waits_for_the_others() -> None:
     order = TimeOrder()
-    order.passed(0, 5)
+    order.advance(0, 5)
     order.add(1, found(1, 0, [9] * 10, size=1 << 20))
     assert order.next({0, 1}) is None
     assert (order.is_full(0), order.is_full(1)) == (False, True)
-    order.passed(0, 9)
+    order.advance(0, 9)
     assert len(order.next({0, 1}) or ()) == 10
     assert not order.has_full
 
@@ -105,7 +105,7 @@ async def test_a_silent_partition_is_named_and_left_out() -> None:
     run = tail_of(keeper)
     handing_on = asyncio.create_task(hand_on(run))
     run.order.add(0, found(0, 0, [7]))
-    run.cursors[1].asked(asyncio.get_running_loop().time())
+    run.cursors[1].mark_waiting(asyncio.get_running_loop().time())
     run.found.set()
     await asyncio.sleep(0.01)
     assert keeper.shown == 0
@@ -124,7 +124,7 @@ async def test_who_takes_slowly_makes_no_partition_silent() -> None:
     handing_on = asyncio.create_task(hand_on(run))
     for at in range(12):
         run.order.add(0, found(0, at, [at], size=1 << 20))
-    run.order.passed(1, 11)
+    run.order.advance(1, 11)
     run.found.set()
     await asyncio.sleep(0.05)
     assert len(run.order) + run.matched <= 12

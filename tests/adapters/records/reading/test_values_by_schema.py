@@ -47,7 +47,7 @@ async def found(text: str, target: ConnectionConfig, values: list[bytes | None],
     for step in scan(job(data), run):
         if step.missing is not None:
             await step.missing.over()
-        await run.give(step.matched)
+        await run.deliver(step.matched)
     return [record.offset for record in run.receiver.window()]
 
 

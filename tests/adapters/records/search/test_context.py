@@ -38,7 +38,7 @@ def read(topic: TailContext, times: list[int], *, to: int) -> None:
     ]
     if raws:
         topic.order.add(0, LazyRecords(topic.spec.topic, 0, TimestampType.CREATE, raws))
-    topic.order.passed(0, to)
+    topic.order.advance(0, to)
     topic.is_dirty = True
     topic.found.set()
 
@@ -65,12 +65,12 @@ async def test_records_wait_for_slower_topics_and_are_kept_when_it_is_stopped() 
     assert await shown(run) == [], "c has not begun, and may have older ones"
     read(c, [], to=7)
     assert await shown(run) == ["b5"]
-    assert run.view().topics_without == (), "the records of a only wait"
+    assert run.view().topics_without_matches == (), "the records of a only wait"
     await stop(run, handing_on)
     assert await shown(run) == ["b5", "a10", "a70", "b90"]
     view = run.view()
     assert [topic.counts.matched for topic in view.topics] == [2, 2, 0]
-    assert (view.topics_without, view.progress.done, view.progress.total) == ((), 207, 300)
+    assert (view.topics_without_matches, view.progress.done, view.progress.total) == ((), 207, 300)
 
 
 async def test_a_topic_that_fails_holds_up_no_other_and_is_no_gap() -> None:
@@ -82,16 +82,20 @@ async def test_a_topic_that_fails_holds_up_no_other_and_is_no_gap() -> None:
     read(c, [], to=100)
     assert await shown(run) == ["b5"]
     view = run.view()
-    assert (view.topics_without, view.notes, view.is_complete) == (("c",), ("a: It needs Read.",), False)
+    assert (view.topics_without_matches, view.notes, view.is_complete) == (
+        ("c",),
+        ("a: It needs Read.",),
+        False,
+    )
     c.damaged, c.is_dirty = 1, True
-    assert run.view().topics_without == ()
+    assert run.view().topics_without_matches == ()
     await stop(run, handing_on)
 
 
 async def test_a_topic_of_which_no_partition_was_read_is_no_gap() -> None:
     run = search()
     run.topics["a"].cursors[0] = PartitionCursor(0, is_read=False)
-    assert run.view().topics_without == ()
+    assert run.view().topics_without_matches == ()
 
 
 @pytest.mark.parametrize("text", ["amount > 100", "key=c42"])
@@ -101,7 +105,7 @@ async def test_a_topic_whose_records_could_not_be_decoded_is_no_gap(text: str) -
     for topic, data in ((a, b"\0\0\0\0\7\6c42"), (b, b"plain text")):
         read(topic, [], to=100)
         assert not fitting(None, topic)(parse_filter(text, 0)).holds(record(key=data, value=data))
-    assert run.view().topics_without == ("b",)
+    assert run.view().topics_without_matches == ("b",)
 
 
 async def test_the_maximum_counts_for_all_topics_together() -> None:
@@ -110,7 +114,7 @@ async def test_the_maximum_counts_for_all_topics_together() -> None:
         read(topic, times, to=100)
     await asyncio.wait_for(hand_on(run, tuple(run.topics.values())), PATIENCE_S)
     assert await shown(run) == ["a1", "b2"]
-    assert (run.stopped, run.view().topics_without) == (StopReason.MAX, ())
+    assert (run.stopped, run.view().topics_without_matches) == (StopReason.MAX, ())
 
 
 def test_the_time_is_known_from_the_budget_before_there_is_a_pace() -> None:

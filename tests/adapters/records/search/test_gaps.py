@@ -67,7 +67,7 @@ def test_a_key_outside_its_expected_partition_is_found_in_order(
     monkeypatch: pytest.MonkeyPatch, follows: bool
 ) -> None:
     values, view = search(two_topics(payment_in=OTHER), monkeypatch, follows=follows)
-    assert (values, view.topics_without) == ([b"paid", b"ordered"], ())
+    assert (values, view.topics_without_matches) == ([b"paid", b"ordered"], ())
     assert view.topics[1].evidence.why_all == f"no match in partition {EXPECTED}, where the key was expected"
 
 
@@ -78,12 +78,16 @@ def test_a_match_in_the_expected_partition_spares_the_others(monkeypatch: pytest
 
 def test_a_gap_is_named_after_all_partitions_were_read(monkeypatch: pytest.MonkeyPatch) -> None:
     _, view = search(two_topics(payment_in=None), monkeypatch)
-    assert (view.topics_without, view.topics[1].counts.seen, view.is_complete) == (("payments",), 1_200, True)
+    assert (view.topics_without_matches, view.topics[1].counts.seen, view.is_complete) == (
+        ("payments",),
+        1_200,
+        True,
+    )
 
 
 def test_following_one_partition_from_the_end_names_no_gap(monkeypatch: pytest.MonkeyPatch) -> None:
     _, view = search(two_topics(payment_in=None), monkeypatch, follows=True, start=Latest())
-    assert (view.topics[1].partitions_read, view.topics_without) == ((EXPECTED,), ("orders",))
+    assert (view.topics[1].partitions_read, view.topics_without_matches) == ((EXPECTED,), ("orders",))
 
 
 @pytest.mark.parametrize("earlier_records", [0, 1])
@@ -97,7 +101,7 @@ def test_records_behind_an_open_transaction_are_not_a_gap(
     log.begin_transaction()
     log.append([(KEY, b"paid")])
     _, view = search(cluster, monkeypatch)
-    assert (view.topics_without, view.counts.held_back, view.is_complete) == ((), 2, False)
+    assert (view.topics_without_matches, view.counts.held_back, view.is_complete) == ((), 2, False)
     assert view.sentence == "Records after the start of an open transaction were not read."
 
 

@@ -24,6 +24,8 @@ UNLIMITED = str(2**63 - 1)
 def test_limits_follow_the_brokers_rules(
     configs: dict[str, str], offset_ms: int, violated: str | None
 ) -> None:
-    limits = TimestampLimits.of({f"message.timestamp.{name}": value for name, value in configs.items()})
+    limits = TimestampLimits.from_configs(
+        {f"message.timestamp.{name}": value for name, value in configs.items()}
+    )
     reason = limits.violation("orders", NOW + offset_ms, NOW)
     assert (reason and reason.rpartition("(message.timestamp.")[2].rstrip(")")) == violated

@@ -36,12 +36,12 @@ def test_small_frames_are_taken_together_but_others_get_their_turn() -> None:
         asks.send(b"x")
         turns: list[int] = []
         for number in range(100):
-            readable, _ = readiness.of([ahead, waiting], [], 1)
+            readable, _ = readiness.select([ahead, waiting], [], 1)
             assert ahead in readable
             if waiting in readable:
                 turns.append(number)
             assert ahead.recv(4) + ahead.recv(3) == frame
         assert turns == [0, FRAMES_AT_ONCE + 1]
         assert ahead.pending() == 5
-        assert readiness.of([ahead, waiting], [], 1) == ([ahead, waiting], [])
+        assert readiness.select([ahead, waiting], [], 1) == ([ahead, waiting], [])
         ahead.close()

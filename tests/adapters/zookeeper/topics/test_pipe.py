@@ -28,12 +28,12 @@ async def test_a_question_is_sent_before_the_answers_that_are_here_are_taken() -
     session = Noting()
     pipe = Pipe(session)
     for number in range(MOST):
-        await pipe.ask(question(str(number)))
+        await pipe.send(question(str(number)))
     assert pipe.is_full
     for number in range(MOST, 3 * MOST):
-        asked, _ = await pipe.answer()
+        asked, _ = await pipe.receive()
         assert asked.spans[0].record.name == str(number - MOST)
-        await pipe.ask(question(str(number)))
+        await pipe.send(question(str(number)))
         assert session.paths[-1] == f"/brokers/topics/{number}"
     await pipe.close()
     assert len(pipe) == 0

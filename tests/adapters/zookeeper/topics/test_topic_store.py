@@ -38,7 +38,7 @@ def store() -> TopicStore:
 
 
 def take(store: TopicStore, answers: Sequence[ZNode | int]) -> ReadOutcome:
-    return store.take(only(list(store.questions())), got_many(answers))
+    return store.apply_response(only(list(store.all_requests())), got_many(answers))
 
 
 def rows(topic: TopicState) -> list[Partition]:
@@ -48,13 +48,15 @@ def rows(topic: TopicState) -> list[Partition]:
 def test_a_new_topic_is_not_loaded_until_its_states_are_read() -> None:
     store = TopicStore()
     store.add("orders", topic([[1, 2], [2, 1]], topic_id="jSuOy-zLvEZ0bhX6BSJRZA"))
-    question = only(list(store.questions()))
+    question = only(list(store.all_requests()))
     assert question.paths() == [
         "/brokers/topics/orders",
         "/brokers/topics/orders/partitions/0/state",
         "/brokers/topics/orders/partitions/1/state",
     ]
-    outcome = store.take(question, got_many([topic([[1, 2], [2, 1]]), state(1, [2, 1], 4, 9), NO_NODE]))
+    outcome = store.apply_response(
+        question, got_many([topic([[1, 2], [2, 1]]), state(1, [2, 1], 4, 9), NO_NODE])
+    )
     assert rows(outcome.changed[0]) == [
         Partition(0, 1, 4, (1, 2), (2, 1), (), 9),
         Partition(1, NOT_LOADED, NOT_LOADED, (2, 1), (), (), -1),
@@ -66,12 +68,12 @@ def test_a_new_topic_is_not_loaded_until_its_states_are_read() -> None:
 def test_an_answer_that_did_not_change_is_not_decoded(
     store: TopicStore, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    question = only(list(store.questions()))
+    question = only(list(store.all_requests()))
     monkeypatch.setattr(
         "ktui.adapters.zookeeper.topics.topic_store.states_of", lambda *answer: pytest.fail("decoded")
     )
     answer = got_many([topic([[1, 2], [2, 1]]), state(1, [1, 2]), state(2, [2, 1])])
-    assert store.take(question, answer) == ReadOutcome()
+    assert store.apply_response(question, answer) == ReadOutcome()
 
 
 def test_only_what_changed_is_told(store: TopicStore) -> None:
@@ -119,16 +121,16 @@ def test_an_older_topic_never_wins(store: TopicStore) -> None:
 
 
 def test_single_partitions_are_asked_with_their_topic(store: TopicStore) -> None:
-    (question,) = store.questions_of({"orders": {1}, "unknown": {0}})
+    (question,) = store.requests_for_partitions({"orders": {1}, "unknown": {0}})
     assert question.paths() == ["/brokers/topics/orders", "/brokers/topics/orders/partitions/1/state"]
-    outcome = store.take(question, got_many([topic([[1, 2], [2, 1]]), state(1, [1], 1, 1)]))
+    outcome = store.apply_response(question, got_many([topic([[1, 2], [2, 1]]), state(1, [1], 1, 1)]))
     assert [row.leader for row in rows(outcome.changed[0])] == [1, 1]
 
 
 def test_what_was_not_asked_of_a_topic_that_grew_is_named(store: TopicStore) -> None:
-    (question,) = store.questions_of({"orders": {0}})
+    (question,) = store.requests_for_partitions({"orders": {0}})
     grown = topic([[1], [2], [3]], version=1)
-    outcome = store.take(question, got_many([grown, state(1, [1])]))
+    outcome = store.apply_response(question, got_many([grown, state(1, [1])]))
     assert outcome.missing == {"orders": {1, 2}}
 
 
@@ -186,11 +188,13 @@ def test_a_topic_that_vanished_asks_for_a_new_list(store: TopicStore) -> None:
 def test_lists_are_compared_and_topics_removed(store: TopicStore) -> None:
     store.add("single", topic([[3]]))
     assert store.compare(["single", "b", "a"]) == ({"a", "b"}, {"orders"})
-    late = only(list(store.questions()))
+    late = only(list(store.all_requests()))
     store.remove(["orders"])
     assert len(store) == 1
     nodes = [topic([[1, 2], [2, 1]]), topic([[3]])]
-    outcome = store.take(late, got_many([*nodes, state(2, [1, 2]), state(2, [2, 1]), state(3, [3])]))
+    outcome = store.apply_response(
+        late, got_many([*nodes, state(2, [1, 2]), state(2, [2, 1]), state(3, [3])])
+    )
     assert [changed.name for changed in outcome.changed] == ["single"]
 
 
@@ -205,7 +209,7 @@ def test_questions_are_bounded_and_cover_everything() -> None:
     for number in range(300):
         store.add(f"t{number}", topic([[1]] * 20))
     store.add("wide", topic([[1]] * 5_000))
-    questions = list(store.questions())
+    questions = list(store.all_requests())
     assert all(len(question.paths()) <= NODES_AT_ONCE + 1 for question in questions)
     assert sum(len(question.paths()) for question in questions) == 300 * 21 + 5_001
     wide = [question.spans[0].rows for question in questions if question.spans[0][0].name == "wide"]
@@ -216,9 +220,11 @@ def test_a_wide_topic_is_put_together_from_several_answers() -> None:
     store = TopicStore()
     node = topic([[1, 2]] * (NODES_AT_ONCE + 500))
     store.add("wide", node)
-    first, second = store.questions()
-    assert store.take(first, got_many([node, *[state(1, [1, 2])] * NODES_AT_ONCE])).unsettled == {"wide"}
-    outcome = store.take(second, got_many([state(2, [2])] * 500))
+    first, second = store.all_requests()
+    assert store.apply_response(first, got_many([node, *[state(1, [1, 2])] * NODES_AT_ONCE])).unsettled == {
+        "wide"
+    }
+    outcome = store.apply_response(second, got_many([state(2, [2])] * 500))
     assert outcome.unsettled == set()
     leaders = [row.leader for row in rows(outcome.changed[0])]
     assert leaders == [1] * NODES_AT_ONCE + [2] * 500
@@ -228,9 +234,9 @@ def test_side_questions_are_bounded_by_nodes() -> None:
     store = TopicStore()
     for number in range(100):
         store.add(f"t{number}", topic([[1]] * 99))
-    asked = list(store.questions_for([f"t{number}" for number in range(100)], 1_050))
+    asked = list(store.requests_for_topics([f"t{number}" for number in range(100)], 1_050))
     assert sum(len(question.paths()) for question in asked) == 1_000
-    assert list(store.questions_for(["unknown"], 1_000)) == []
+    assert list(store.requests_for_topics(["unknown"], 1_000)) == []
 
 
 def test_an_answer_that_does_not_fit_is_a_bad_answer(store: TopicStore) -> None:
@@ -241,7 +247,7 @@ def test_an_answer_that_does_not_fit_is_a_bad_answer(store: TopicStore) -> None:
 def test_a_question_that_is_under_way_is_not_asked_again() -> None:
     store = TopicStore()
     store.add("orders", topic([[1, 2]]))
-    assert len(list(store.unread())) == 1
-    assert list(store.unread()) == []
+    assert len(list(store.due_requests())) == 1
+    assert list(store.due_requests()) == []
     store.add("single", topic([[3]]))
-    assert [span.record.name for span in only(list(store.unread())).spans] == ["orders", "single"]
+    assert [span.record.name for span in only(list(store.due_requests())).spans] == ["orders", "single"]

@@ -55,4 +55,4 @@ def test_a_broker_id_may_have_a_plus() -> None:
 def test_a_topic_without_a_name_is_refused_in_a_sentence() -> None:
     operation = BY_NAME["create-topic"]
     with pytest.raises(ConfigError, match="A topic name is required"):
-        operation.check(operation.asked(values_given(operation, {"name": ""})))
+        operation.check(operation.build_change(values_given(operation, {"name": ""})))

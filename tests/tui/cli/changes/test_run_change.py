@@ -29,10 +29,10 @@ def test_an_operation_says_whether_it_reads_the_snapshot(operation: Operation[An
 async def test_brokers_are_reached_while_the_topics_are_still_being_read(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(TopicsPoller, "ask", lambda self: asyncio.Event().wait())
+    monkeypatch.setattr(TopicsPoller, "poll", lambda self: asyncio.Event().wait())
     with Foreign() as brokers:
         async with open_cluster(replace(target(str(brokers.address)), timeout_s=2 * PATIENCE_S)) as cluster:
-            await asyncio.wait_for(cluster.reached(), PATIENCE_S)
+            await asyncio.wait_for(cluster.wait_until_reachable(), PATIENCE_S)
             assert (cluster.newest().brokers_loaded, cluster.newest().is_loaded) == (True, False)
 
 
@@ -42,4 +42,4 @@ async def test_another_cluster_than_the_expected_one_is_refused() -> None:
             replace(target(str(brokers.address)), expect_cluster_id="another")
         ) as cluster:
             with pytest.raises(WrongCluster):
-                await cluster.reached()
+                await cluster.wait_until_reachable()

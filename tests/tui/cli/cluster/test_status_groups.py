@@ -75,7 +75,7 @@ async def test_a_stuck_group_and_one_that_nobody_reads(monkeypatch: pytest.Monke
         cluster: Any = SimpleNamespace(pool=pool, target=SimpleNamespace(timeout_s=5.0))
         seen = await look_at_groups(cluster, snapshot, 0.5)
         await pool.close()
-    told = ProblemWatch().look(snapshot, seen, now=NOW)
+    told = ProblemWatch().check(snapshot, seen, now=NOW)
     assert [(one.kind, one.about.group) for one in told.problems if one.about.group] == [
         (Kind.GROUP_STUCK, "read"),
         (Kind.GROUP_BEHIND, "left"),

@@ -27,7 +27,7 @@ def without_broker_3(replicas: tuple[int, ...], state: BrokerState = BrokerState
 def look_at(snapshot: ClusterSnapshot, *ignore: str) -> Look:
     watch = ProblemWatch()
     watch.limits = OwnLimits(ignore=ignore)
-    return Look(snapshot, None, EMPTY_GROUPS, watch.look(snapshot, now=NOW))
+    return Look(snapshot, None, EMPTY_GROUPS, watch.check(snapshot, now=NOW))
 
 
 @pytest.mark.parametrize("is_strict", [False, True])

@@ -27,7 +27,7 @@ from tests.tui.builders import NOW, kraft, partition, small, topic, without_brok
 
 
 def lines_of(snapshot: ClusterSnapshot, limit: int | None = None, now: float = NOW) -> list[str]:
-    return list(wrong_lines(ProblemWatch().look(snapshot, now=now), now, limit=limit))
+    return list(wrong_lines(ProblemWatch().check(snapshot, now=now), now, limit=limit))
 
 
 def test_each_problem_says_since_when_what_it_does_and_what_helps() -> None:
@@ -75,11 +75,11 @@ async def test_a_broker_that_refuses_connections_serves_nothing() -> None:
 
     poll = SimpleNamespace(kind=SimpleNamespace(refusing=refusing))
     asked: Any = SimpleNamespace(_cluster=SimpleNamespace(poll=poll), _listener_fault=no_fault)
-    seen = await OpenCluster.as_reached(
+    seen = await OpenCluster.with_reachability(
         asked, kraft([topic("a", [partition(0, (2,)), partition(1, (1, 2, 3))])])
     )
     assert [broker.state for broker in seen.brokers] == [BrokerState.UP, BrokerState.MISSING, BrokerState.UP]
-    (problem,) = ProblemWatch().look(seen, now=NOW).wrong
+    (problem,) = ProblemWatch().check(seen, now=NOW).counted_problems
     assert (problem.key, problem.effect.offline, problem.effect.partitions) == ("broker-missing:2", 1, 2)
 
 

@@ -47,7 +47,7 @@ def test_the_console_comes_back_from_its_past_with_the_same_feed(
     def run(app: KtuiApp) -> None:
         shown.append((app.state.player is None, app.page_stack.here.screen, app.state.settings.may_change))
         if len(shown) == 1:
-            app.put_on("nord")
+            app.apply_theme("nord")
             app.state.wanted_past = Past(Player(Recording(tmp_path / "r")))
         app.wants_another_cluster = len(shown) < 3
 

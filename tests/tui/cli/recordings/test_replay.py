@@ -35,7 +35,7 @@ def recorded(tmp_path_factory: pytest.TempPathFactory) -> bytes:
         event = BrokersChanged(Stamp(SourceName.POLL, studio.now), tuple(map(broker, ids)))
         studio.reducer.apply([event])
         studio.recorder.events([event])
-        studio.recorder.beat(SourceHealth(0.1))
+        studio.recorder.tick(SourceHealth(0.1))
     studio.recorder.close()
     return path.read_bytes()
 
@@ -67,7 +67,7 @@ def test_a_moment_of_which_nothing_was_recorded_is_not_printed_as_known(tmp_path
         studio.now += begins_s
         elected = ControllerChanged(Stamp(SourceName.POLL, studio.now), Controller(101, 1, "quorum"))
         studio.reducer.apply([*studio.batches[0], elected])
-        studio.recorder.beat(SourceHealth(0.1))
+        studio.recorder.tick(SourceHealth(0.1))
         studio.recorder.close()
     known, unknown = (ktui("replay", str(path), "--from", moment) for moment in ("start", "+2h"))
     assert (known.returncode, unknown.returncode) == (0, 1)

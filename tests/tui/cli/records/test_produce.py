@@ -197,7 +197,7 @@ def test_only_a_registry_that_was_typed_is_written_by(
 
 def test_a_marker_stands_for_null() -> None:
     lines = lines_of(**{**DEFAULTS, "key_separator": ":", "null_marker": "null"})  # type: ignore[arg-type]
-    assert [lines.record(line, 1) for line in (b"null:nulls", b"k:null")] == [
+    assert [lines.parse_line(line, 1) for line in (b"null:nulls", b"k:null")] == [
         NewRecord(b"nulls", None),
         NewRecord(None, b"k"),
     ]

@@ -40,7 +40,7 @@ def test_defaults() -> None:
     plain, following = spec(), spec(follows=True)
     assert (plain.start, plain.bytes_per_s, plain.follows) == (EARLIEST, None, False)
     assert (following.start, following.bytes_per_s) == (LATEST, POLITE_BYTES_PER_S)
-    assert plain.filter.takes_all
+    assert plain.filter.matches_all
     assert plain.isolation is Isolation.READ_COMMITTED
 
 

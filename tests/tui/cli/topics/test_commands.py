@@ -227,7 +227,7 @@ async def test_describe_for_people_lets_nothing_through_to_the_terminal(
 async def create(stage: Stage, words: str) -> int:
     """`ktui topic create` with these words."""
     operation, given = CreateTopicOperation(), create_topic.make_context("create", words.split()).params
-    change = operation.asked(values_given(operation, given))
+    change = operation.build_change(values_given(operation, given))
     return await run_change.change_cluster(stage.target, change, is_tried=given["validate_only"])
 
 

@@ -35,12 +35,12 @@ def eventful(stories: int = 6) -> ScriptedCluster:
 
 def rows(view: TimelineView, text: str = "", opened: set[int] | None = None) -> EventRows:
     search = StorySearch(NameFilter(text))
-    return EventRows(_result(search.choose(view, opened or set())), LOOK)
+    return EventRows(_result(search.select(view, opened or set())), LOOK)
 
 
 def _result(steps: Steps[object]):  # type: ignore[no-untyped-def]
     run = SlicedRun(steps)
-    while not run.go_on():
+    while not run.run_slice():
         pass
     return run.result
 
@@ -113,9 +113,9 @@ def test_a_filter_keeps_the_stories_and_entries_that_name_a_topic() -> None:
 
 def test_the_stories_of_one_broker() -> None:
     view = eventful(3).reducer.timeline.view
-    chosen = _result(StorySearch(NameFilter(), broker=2).choose(view, set()))
+    chosen = _result(StorySearch(NameFilter(), broker=2).select(view, set()))
     assert [story.id for story in chosen.stories] == [view.stories[0].id]
-    assert _result(StorySearch(NameFilter(), broker=3).choose(view, set())).stories == []
+    assert _result(StorySearch(NameFilter(), broker=3).select(view, set())).stories == []
 
 
 def test_the_title_says_how_much_is_kept_and_what_was_dropped() -> None:
@@ -131,5 +131,5 @@ def test_a_time_finds_what_began_then_and_a_number_is_no_time() -> None:
     view = eventful(3).reducer.timeline.view
     story = view.stories[-1]
     clock = LOOK.times.clock(story.started_at)
-    assert _result(StorySearch(NameFilter(clock[:8])).choose(view, set(), LOOK.times)).stories == [story]
-    assert not _result(StorySearch(NameFilter(clock[:2])).choose(view, set(), LOOK.times)).stories
+    assert _result(StorySearch(NameFilter(clock[:8])).select(view, set(), LOOK.times)).stories == [story]
+    assert not _result(StorySearch(NameFilter(clock[:2])).select(view, set(), LOOK.times)).stories

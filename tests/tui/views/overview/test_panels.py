@@ -56,7 +56,7 @@ def facts(snapshot: ClusterSnapshot, **fields: object) -> OverviewFacts:
         "damage": at_once(DamageSearch().find(snapshot.topics)),
         "largest": at_once(largest(snapshot.sizes)),
         "times": UTC,
-        "problems": ProblemWatch().look(snapshot, now=NOW),
+        "problems": ProblemWatch().check(snapshot, now=NOW),
         **fields,
     }
     return OverviewFacts(snapshot, NOW, **values)  # type: ignore[arg-type]

@@ -85,8 +85,8 @@ def test_who_is_to_blame(row: Partition, which: PartitionClass, words: str) -> N
 
 
 def test_brokers_that_are_not_known_are_not_down() -> None:
-    assert not BrokerStates.of([], is_loaded=False).is_down(2)
-    assert BrokerStates.of([broker(1)], is_loaded=True).is_down(2)
+    assert not BrokerStates.from_brokers([], is_loaded=False).is_down(2)
+    assert BrokerStates.from_brokers([broker(1)], is_loaded=True).is_down(2)
 
 
 def test_two_hundred_thousand_rows_without_a_list_of_rows() -> None:
@@ -129,7 +129,7 @@ def test_the_first_ten_thousand_of_many_in_short_slices() -> None:
     snapshot = kraft(large(5_000, 4).topics)
     run = SlicedRun(ordered(AllPartitions(snapshot.topics), snapshot.topics, "leader", is_reversed=True))
     slices = 1
-    while not run.go_on(0.0):
+    while not run.run_slice(0.0):
         slices += 1
     assert slices > 30
     assert run.result.count == 10_000  # type: ignore[attr-defined]

@@ -29,7 +29,7 @@ def felt(
     effect: Effect = NO_EFFECT,
     snapshot: ClusterSnapshot | None = None,
 ) -> list[str]:
-    readers = at_once(ReaderBook().look(GROUPS, ProblemsView(), CONNECTORS))
+    readers = at_once(ReaderBook().update(GROUPS, ProblemsView(), CONNECTORS))
     damage = NO_DAMAGE
     if about.broker is not None:
         damage = at_once(DamageSearch(about.broker).find(without_broker_2(snapshot or small()).topics))

@@ -20,16 +20,16 @@ def cells(one: Moving, pace: MovePace) -> list[str]:
 
 def test_how_far_and_how_fast_by_two_looks() -> None:
     pace = MovePace()
-    pace.take([move(100)], 10.0)
+    pace.update([move(100)], 10.0)
     assert cells(move(100), pace)[2:] == ["2", "3", "10%", "100", "1000", "?", "?"]
-    pace.take([move(300)], 12.0)
+    pace.update([move(300)], 12.0)
     assert cells(move(300), pace)[4:] == ["30%", "300", "1000", "100", "7s"]
     assert summary([move(300)], pace) == "1 partition, 30% done, 100 bytes/s"
 
 
 def test_what_brokers_do_not_tell_is_not_zero() -> None:
     pace = MovePace()
-    pace.take([move(None)], 10.0)
+    pace.update([move(None)], 10.0)
     assert cells(move(None), pace)[4:] == ["?", "?", "1000", "?", "?"]
     assert summary([move(None)], pace) == "1 partition"
     assert summary([], pace) == "none"
@@ -37,9 +37,9 @@ def test_what_brokers_do_not_tell_is_not_zero() -> None:
 
 def test_a_copy_that_begins_anew_has_no_negative_rate() -> None:
     pace = MovePace()
-    pace.take([move(500)], 10.0)
-    pace.take([move(5)], 12.0)
-    assert pace.of(move(5)) is None
+    pace.update([move(500)], 10.0)
+    pace.update([move(5)], 12.0)
+    assert pace.rate_for(move(5)) is None
 
 
 def test_an_empty_partition_is_through_at_once() -> None:
@@ -59,6 +59,6 @@ def test_marked_rows() -> None:
 
 def test_the_rate_is_by_when_brokers_told_the_bytes_however_late_the_screen_is() -> None:
     pace = MovePace()
-    pace.take([replace(move(100), read_at=10.0)], 10.1)
-    pace.take([replace(move(300), read_at=12.0)], 14.0)
-    assert pace.of(move(300)) == 100
+    pace.update([replace(move(100), read_at=10.0)], 10.1)
+    pace.update([replace(move(300), read_at=12.0)], 14.0)
+    assert pace.rate_for(move(300)) == 100

@@ -32,7 +32,7 @@ async def test_one_list_with_the_topic_the_time_between_and_the_gap(tails: Tails
             '  14:00:01.250    +1.2s  payments  c42     {"id":1}',
         ]
         assert "Found in 2 of 3 topics; not in invoices." in ui.text
-        assert ui.app.pages.view.topic_here() == "payments"
+        assert ui.app.pages.view.current_topic() == "payments"
         await ui.press("escape")
         assert tails.last.spec.start == Back(20), "without its filter it does not read everything"
 

@@ -123,7 +123,7 @@ async def test_the_palette_keeps_its_record_while_newer_ones_arrive(
 ) -> None:
     async with tail_of(tails) as ui:
         await give(ui, tails.last, [PAID])
-        start = ui.app.dispatch.starter("produce")
+        start = ui.app.dispatch.make_run_callback("produce")
         await give(ui, tails.last, [PAID, PAID._replace(offset=999)])
         await start()
         await ui.until(lambda: f"orders-1 @ {PAID.offset}" in ui.text)

@@ -68,7 +68,7 @@ async def test_what_is_asked_of_a_tail_that_is_stopped_holds_when_it_goes_on(tai
         await give(ui, tails.last, places=(PartitionPlace(0, 0, 17, 17, is_read=True),))
         view = await stopped_out_of_sight(ui)
         view.set_filter("key=c7")
-        view.run_typed("budget", "20")
+        view.run_with_argument("budget", "20")
         view.run_command("follow")
         await ui.until(lambda: tails.count == 2)
         spec = tails.last.spec
@@ -85,7 +85,7 @@ async def test_from_sets_a_tail_going_that_is_stopped(tails: Tails) -> None:
         await give(ui, tails.last, numbered(0, 3))
         view = await stopped_out_of_sight(ui)
         assert "Stopped after" in ui.text
-        view.run_typed("from", "earliest")
+        view.run_with_argument("from", "earliest")
         await give(ui, tails.last, numbered(0, 3))
         assert "Stopped after" not in ui.text
 

@@ -22,10 +22,10 @@ async def test_8_lists_the_topics_to_read_and_comes_back_to_the_one_that_was_rea
         await ui.press("8")
         await ui.until(lambda: "Select a topic" in ui.text and "orders" in ui.text)
         (busiest,) = busy().busiest(1)
-        assert ui.app.pages.view.topic_here() != busiest
+        assert ui.app.pages.view.current_topic() != busiest
         await ui.move(busy())
         await ui.pass_time(RESORT_S + 1)
-        await ui.until(lambda: ui.app.pages.view.topic_here() == busiest)
+        await ui.until(lambda: ui.app.pages.view.current_topic() == busiest)
         await ui.press("enter")
         await ui.until(lambda: tails.count == 1)
         assert tails.last.spec.topic == busiest
@@ -40,8 +40,8 @@ async def test_8_lists_the_topics_to_read_and_comes_back_to_the_one_that_was_rea
 async def test_t_reads_the_topic_in_the_list_as_everywhere(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8")
-        await ui.until(lambda: ui.app.pages.view.topic_here() is not None)
-        chosen = ui.app.pages.view.topic_here()
+        await ui.until(lambda: ui.app.pages.view.current_topic() is not None)
+        chosen = ui.app.pages.view.current_topic()
         await ui.press("t")
         await ui.until(lambda: tails.count == 1)
         assert tails.last.spec.topic == chosen
@@ -72,9 +72,9 @@ async def test_the_busiest_come_first_also_where_not_all_topics_can_be_listed(
     async with console(small(), cluster=object()) as ui:
         await ui.move(busy())
         await ui.press("8")
-        await ui.until(lambda: ui.app.pages.view.topic_here() == busy().busiest(1)[0])
+        await ui.until(lambda: ui.app.pages.view.current_topic() == busy().busiest(1)[0])
         await ui.press("3")
-        assert ui.app.pages.view.topic_here() == "audit.log"
+        assert ui.app.pages.view.current_topic() == "audit.log"
 
 
 async def test_a_topic_that_was_chosen_stays_chosen_when_the_busiest_is_known(tails: Tails) -> None:
@@ -82,12 +82,12 @@ async def test_a_topic_that_was_chosen_stays_chosen_when_the_busiest_is_known(ta
         await ui.press("8")
         await ui.until(lambda: "Select a topic" in ui.text and "orders" in ui.text)
         await ui.press("down", "up")
-        chosen = ui.app.pages.view.topic_here()
+        chosen = ui.app.pages.view.current_topic()
         assert chosen not in busy().busiest(1)
         await ui.move(busy())
         await ui.pass_time(RESORT_S + 1)
         await ui.until(lambda: not ui.lines[4].strip().startswith(str(chosen)))
-        assert ui.app.pages.view.topic_here() == chosen
+        assert ui.app.pages.view.current_topic() == chosen
         await ui.move(replace(EMPTY_VIEW, revision=busy().revision + 1))
         await ui.pass_time(RESORT_S + 1)
         assert ui.lines[4].split()[0] in busy().busiest(1), "the rows keep their places"

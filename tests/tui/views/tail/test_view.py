@@ -65,10 +65,10 @@ async def test_t_on_a_topic(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("3")
         await ui.until(lambda: "orders" in ui.text)
-        assert "t tail" not in ui.keys or ui.app.pages.view.topic_here()
+        assert "t tail" not in ui.keys or ui.app.pages.view.current_topic()
         await ui.press("t")
         await ui.until(lambda: tails.count == 1)
-        assert ui.app.pages.view.topic_here() == tails.last.spec.topic
+        assert ui.app.pages.view.current_topic() == tails.last.spec.topic
 
 
 async def test_t_begins_afresh_after_a_search(tails: Tails) -> None:
@@ -83,7 +83,7 @@ async def test_t_begins_afresh_after_a_search(tails: Tails) -> None:
         assert (tails.count, screen_of(ui).filter_text) == (2, "key=c7")
         await screen.go(Place(ScreenName.TAIL, "orders"))
         await ui.until(lambda: tails.count == 3)
-        assert tails.last.spec.filter.takes_all
+        assert tails.last.spec.filter.matches_all
 
 
 async def test_a_search_that_finds_nothing_says_how_to_look_further_back(tails: Tails) -> None:

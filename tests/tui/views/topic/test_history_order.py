@@ -59,5 +59,5 @@ def test_the_limit_keeps_the_newest_rows(monkeypatch: pytest.MonkeyPatch) -> Non
 
 
 def test_filtering_events_by_unclean_finds_only_the_election() -> None:
-    shown = at_once(StorySearch(NameFilter("unclean")).choose(overlapping_outages(), ()))
+    shown = at_once(StorySearch(NameFilter("unclean")).select(overlapping_outages(), ()))
     assert [folded(story) for story in shown.stories] == ["1 UNCLEAN election: possible data loss in a"]

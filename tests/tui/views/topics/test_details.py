@@ -18,7 +18,7 @@ from tests.tui.builders import partition, topic
 from tests.tui.made_up_groups import detail, listed, part, view
 from tests.tui.made_up_rates import busy
 
-STATES = BrokerStates.of((), is_loaded=True)
+STATES = BrokerStates.from_brokers((), is_loaded=True)
 NAMES = ("a", "b", "c", "d", "e")
 READ = view(
     *map(listed, NAMES),
@@ -28,7 +28,7 @@ READ = view(
     },
 )
 STUCK = ProblemsView((Problem(Kind.GROUP_STUCK, About(group="d"), Severity.RED),))
-AROUND = Surroundings(STATES, at_once(ReaderBook().look(READ, STUCK)), READ, RateLook(busy()))
+AROUND = Surroundings(STATES, at_once(ReaderBook().update(READ, STUCK)), READ, RateLook(busy()))
 
 
 def texts(of: Topic, width: int, height: int, around: Surroundings = AROUND) -> Sequence[str]:

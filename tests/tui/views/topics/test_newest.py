@@ -29,7 +29,7 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
         return newest.Newest((record(7, b"c42", b'{"card":"4711-0815","status":"paid"}'),), left_out=2)
 
     monkeypatch.setattr(newest, "newest_records", read)
-    monkeypatch.setattr(last_writes.LastWriteReader, "look", lambda *_: None)
+    monkeypatch.setattr(last_writes.LastWriteReader, "poll", lambda *_: None)
     return names
 
 

@@ -34,7 +34,7 @@ WRONG = problems(reports=(Kind.GROUP_STUCK, Severity.RED))
 
 
 def look(book: ReaderBook, known: GroupsView, wrong: ProblemsView) -> Readers:
-    return at_once(book.look(known, wrong))
+    return at_once(book.update(known, wrong))
 
 
 def read_by(name: str, known: GroupsView, wrong: ProblemsView = WRONG) -> str:
@@ -84,18 +84,18 @@ def test_what_is_new_is_seen_and_the_rest_is_kept() -> None:
     first = look(book, groups(REPORTS), WRONG)
     known = groups(REPORTS, BILLING)
     later = look(book, known, WRONG)
-    assert [reader.name for reader in later.of("payments")] == ["reports", "billing"]
-    assert [reader.name for reader in first.of("payments")] == ["reports"]
+    assert [reader.name for reader in later.for_topic("payments")] == ["reports", "billing"]
+    assert [reader.name for reader in first.for_topic("payments")] == ["reports"]
     assert look(book, known, WRONG) is later
-    assert look(book, known, ProblemsView()).of("payments")[0].problem is None
+    assert look(book, known, ProblemsView()).for_topic("payments")[0].problem is None
 
 
 def test_many_groups_are_looked_at_in_slices() -> None:
     large = [part(index, 5, 5) for index in range(AT_ONCE)]
     known = groups(*(detail(f"g{number}", *large) for number in range(3)))
     book = ReaderBook()
-    assert len(list(book.look(known, WRONG))) == 3
-    assert len(look(book, known, WRONG).of("orders")) == 3
+    assert len(list(book.update(known, WRONG))) == 3
+    assert len(look(book, known, WRONG).for_topic("orders")) == 3
 
 
 def test_a_sink_that_failed_is_a_reader_in_trouble_whether_or_not_it_ever_read() -> None:
@@ -103,7 +103,7 @@ def test_a_sink_that_failed_is_a_reader_in_trouble_whether_or_not_it_ever_read()
     failed = Problem(Kind.CONNECTOR_FAILED, About(connector="to-s3"), Severity.RED)
     known = groups(BILLING, detail("connect-to-s3", WELL))
     for seen in (known, groups(BILLING)):
-        readers = at_once(ReaderBook().look(seen, ProblemsView((failed,)), ConnectorsView((sink,))))
+        readers = at_once(ReaderBook().update(seen, ProblemsView((failed,)), ConnectorsView((sink,))))
         assert plain(readers.cell(topic("orders"))) == "✕ to-s3 failed"
         assert plain(readers.cell(topic("payments"))) == "billing"
 

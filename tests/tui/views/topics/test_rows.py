@@ -73,26 +73,26 @@ def test_marks_and_words_of_a_row() -> None:
 def test_one_copy_is_said_where_there_could_be_more() -> None:
     alone = topic("audit", [partition(0, [1])])
     snapshot = kraft([alone, topic("orders")])
-    look = rows.TopicLook.at(snapshot, ProblemWatch().look(snapshot, now=NOW))
+    look = rows.TopicLook.from_snapshot(snapshot, ProblemWatch().check(snapshot, now=NOW))
     assert texts(alone, look)[2:5] == ["1 ▲", "2", " RF 1"]
     assert texts(topic("orders"), look)[2:5] == ["3", "2", " ok"]
     single = replace(snapshot, brokers=snapshot.brokers[:1])
-    look = rows.TopicLook.at(single, ProblemWatch().look(single, now=NOW))
+    look = rows.TopicLook.from_snapshot(single, ProblemWatch().check(single, now=NOW))
     assert texts(alone, look)[2:5] == ["1", "2", " ok"]
 
 
 def test_one_copy_that_the_list_of_problems_does_not_tell_has_no_sign() -> None:
     snapshot = kraft([topic("audit", [partition(0, [1])])])
-    look = rows.TopicLook.at(snapshot, ProblemsView())
+    look = rows.TopicLook.from_snapshot(snapshot, ProblemsView())
     assert texts(topic("audit", [partition(0, [1])]), look)[2:5] == ["1", "2", " RF 1"]
 
 
 def test_columns_are_no_wider_than_what_they_hold() -> None:
     calm, long = kraft([topic("orders")]), kraft([topic("a" * 70), topic("b")])
-    assert rows.Held.by(calm) == (8, 8, 6)
-    assert rows.Held.by(long).name == 70
-    assert rows.Held.by(without_broker_2(small())).health == len("1 under-replicated")
-    placed = lay_out(rows.columns(24, rows.Held.by(calm)), 300)
+    assert rows.Held.from_snapshot(calm) == (8, 8, 6)
+    assert rows.Held.from_snapshot(long).name == 70
+    assert rows.Held.from_snapshot(without_broker_2(small())).health == len("1 under-replicated")
+    placed = lay_out(rows.columns(24, rows.Held.from_snapshot(calm)), 300)
     assert placed[-1].start == 120
 
 

@@ -39,10 +39,10 @@ class AccessTab(TopicTab):
     def draw(self, topic: Topic | None) -> None:
         """Refresh the ACLs if they are due, and show the permissions that they grant on the topic."""
         if topic is None:
-            self.table.empty_text = self.absent_sentence()
+            self.table.empty_text = self.missing_topic_message()
             self.table.show(EMPTY_MODEL)
             return
-        self._reader.keep_fresh()
+        self._reader.refresh_if_due()
         entries = self._reader.value or ()
         has_cidr = cluster_supports_cidr(self.state.snapshot)
         rows = acl_rows.topic_rows(entries, topic.name, self.name_filter.matches, has_cidr=has_cidr)
@@ -56,7 +56,7 @@ class AccessTab(TopicTab):
             no_authorizer = has_no_authorizer(reader.error)
             return acl_rows.absence(reader.error, no_authorizer=no_authorizer, what="ACLs")
         if not self.name_filter.is_empty:
-            return self.name_filter.nothing_text
+            return self.name_filter.no_match_message
         return "No ACLs match this topic, so allow.everyone.if.no.acl.found applies."
 
     def faults(self) -> Sequence[Fault]:

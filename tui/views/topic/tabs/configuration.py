@@ -23,7 +23,7 @@ class ConfigurationTab(TopicTab):
     def draw(self, topic: Topic | None) -> None:
         """Show the configs that match the filter, or the reason why they are unavailable."""
         if topic is None:
-            self.table.empty_text = self.absent_sentence()
+            self.table.empty_text = self.missing_topic_message()
             self.table.show(EMPTY_MODEL)
             return
         details = self.context.details.details
@@ -31,7 +31,7 @@ class ConfigurationTab(TopicTab):
             self.table.empty_text = self._unavailable_message()
             self.table.show(EMPTY_MODEL)
             return
-        self.table.empty_text = self.name_filter.nothing_text
+        self.table.empty_text = self.name_filter.no_match_message
         self.table.show(TupleModel(configuration.rows(details.configs, self.name_filter.matches)))
 
     def _unavailable_message(self) -> str:

@@ -27,7 +27,7 @@ class GroupsTab(TopicTab):
         groups = self.state.groups
         consumers = groups.readers
         if topic is None:
-            self.table.empty_text = self.absent_sentence()
+            self.table.empty_text = self.missing_topic_message()
             self.table.show(EMPTY_MODEL)
             return
         self.table.empty_text = self._empty_text()
@@ -47,7 +47,7 @@ class GroupsTab(TopicTab):
         if consumers is None or not consumers.is_complete:
             return "Checking consumer groups…"
         if not self.name_filter.is_empty:
-            return self.name_filter.nothing_text
+            return self.name_filter.no_match_message
         return "No group that you are authorized to describe consumes this topic."
 
     def wanted_groups(self) -> Wanted:

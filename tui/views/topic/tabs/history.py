@@ -42,7 +42,7 @@ class HistoryTab(TopicTab):
         if has_changed:
             self._search = topic_history.HistorySearch(self.topic_name, self.name_filter)
             self._searched_for = search_key
-        self._rebuild.ask(from_start=has_changed)
+        self._rebuild.request(from_start=has_changed)
 
     def _find_entries(self) -> Steps[tuple[topic_history.FoundStory, ...]]:
         """Incrementally search the timeline for the topic's entries."""
@@ -59,7 +59,7 @@ class HistoryTab(TopicTab):
         if self.state.timeline.since is None:
             return "Nothing has been loaded yet."
         if not self.name_filter.is_empty:
-            return self.name_filter.nothing_text
+            return self.name_filter.no_match_message
         return "No events for this topic since the console started."
 
     def note(self) -> Line:

@@ -38,7 +38,7 @@ class PartitionsTab(TopicTab):
     def draw(self, topic: Topic | None) -> None:
         """Show the topic's partitions, and highlight the visible ones that changed."""
         if topic is None:
-            self.table.empty_text = self.absent_sentence()
+            self.table.empty_text = self.missing_topic_message()
             self.table.show(EMPTY_MODEL)
             return
         snapshot = self.state.snapshot
@@ -46,13 +46,13 @@ class PartitionsTab(TopicTab):
         if isinstance(model, topic_partitions.TopicPartitionRows):
             visible = ((model.topic, row) for row in self.table.visible_rows)
             self._change_marks.compare(visible, snapshot.topics)
-        spark_width = OF_PARTITIONS.at(self.context.view.room)
+        spark_width = OF_PARTITIONS.at(self.context.view.available_width)
         columns = topic_partitions.columns(spark_width)
         if columns != self.table.columns:
             self.table.set_columns(columns)
         visible_keys = [(topic.name, row) for row in self.table.visible_rows]
-        rates = self.state.rate_look(spark_width, lambda: visible_keys)
-        states = BrokerStates.in_snapshot(snapshot)
+        rates = self.state.rate_renderer(spark_width, lambda: visible_keys)
+        states = BrokerStates.from_snapshot(snapshot)
         context = PartitionLook(
             states,
             self._change_marks.current(),

@@ -40,10 +40,10 @@ class ProducersTab(TopicTab):
         """Refresh the producers if they are due, and show those that match the filter."""
         self._topic = topic
         if topic is None:
-            self.table.empty_text = self.absent_sentence()
+            self.table.empty_text = self.missing_topic_message()
             self.table.show(EMPTY_MODEL)
             return
-        self._reader.keep_fresh()
+        self._reader.refresh_if_due()
         self.table.empty_text = self._empty_text()
         result = self._reader.value
         producers = () if result is None else result.producers
@@ -73,7 +73,7 @@ class ProducersTab(TopicTab):
                 else safe(str(self._reader.error))
             )
         if not self.name_filter.is_empty:
-            return self.name_filter.nothing_text
+            return self.name_filter.no_match_message
         return "No recent idempotent producers. Brokers do not track other producers."
 
     def faults(self) -> Sequence[Fault]:

@@ -8,6 +8,7 @@ from typing import ClassVar, Final
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.groups.view import NOTHING, Wanted
+from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
@@ -38,6 +39,7 @@ class TabContext:
     changed: Callable[[], None]
 
 
+@method_aliases(absent_sentence="missing_topic_message")
 class TopicTab:
     """The base class for a tab of a topic's page: one table that is drawn only while it is visible.
 
@@ -86,7 +88,7 @@ class TopicTab:
 
     def legend(self, text: str) -> Line:
         """Format `text` as an optional note, which is omitted if there are no rows or it would hide the tab names."""
-        is_shown = self.table.model.count and self.context.view.room >= _TABS_WIDTH + len(text)
+        is_shown = self.table.model.count and self.context.view.available_width >= _TABS_WIDTH + len(text)
         return (Run(text, Tone.MUTED),) if is_shown else ()
 
     def offers(self) -> frozenset[str]:
@@ -103,7 +105,7 @@ class TopicTab:
     def open_row(self) -> None:
         """Handle `enter` on the row under the cursor."""
 
-    def absent_sentence(self) -> str:
+    def missing_topic_message(self) -> str:
         """Return the message to show when the topic is not in the snapshot."""
         if not self.state.snapshot.is_loaded:
             return "Nothing has been loaded yet."

@@ -24,11 +24,11 @@ LATEST = 13
 
 
 def whole(decoder: MetadataDecoder, data: bytes, version: int = LATEST) -> WholeMetadata:
-    return at_once(decoder.whole(RawMetadata(version, data)))
+    return at_once(decoder.decode_all(RawMetadata(version, data)))
 
 
 def named(data: bytes, version: int = LATEST) -> NamedMetadata:
-    return at_once(MetadataDecoder().named(RawMetadata(version, data)))
+    return at_once(MetadataDecoder().decode_named(RawMetadata(version, data)))
 
 
 def rows(state: TopicState) -> list[Partition]:
@@ -229,7 +229,7 @@ def test_an_error_of_the_whole_answer_leaves_all_as_it_was() -> None:
 def test_forgetting_tells_all_topics_again() -> None:
     decoder, data = MetadataDecoder(), answer(LATEST, [topic("a", 3)])
     whole(decoder, data)
-    decoder.forget()
+    decoder.clear_cache()
     assert len(whole(decoder, data).changed) == 1
 
 
@@ -237,7 +237,7 @@ def test_named_topics_leave_the_whole_alone() -> None:
     decoder, data = MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("b", 3)])
     whole(decoder, data)
     part = RawMetadata(LATEST, answer(LATEST, [topic("a", 3, leader=2), T("x", error=3, id=None)]))
-    told = at_once(decoder.named(part))
+    told = at_once(decoder.decode_named(part))
     assert [state.name for state in told.topics] == ["a"]
     assert told.topic_errors == {"x": 3}
     again = whole(decoder, data)
@@ -254,7 +254,7 @@ def test_a_topic_of_many_partitions_is_read_in_steps() -> None:
     data = answer(
         LATEST, [topic("big", 30_000), T("mixed", tuple(P(n, isr=(1, 2)[: n % 3]) for n in range(5000)))]
     )
-    steps = MetadataDecoder().whole(RawMetadata(LATEST, data))
+    steps = MetadataDecoder().decode_all(RawMetadata(LATEST, data))
     count = 0
     while True:
         try:
@@ -293,7 +293,7 @@ def test_a_broker_that_is_down_makes_no_answer_dear() -> None:
 
 def test_topics_are_heard_of_while_the_rest_is_read() -> None:
     topics, parts = random_topics(random.Random(5), 2_000), []
-    steps = MetadataDecoder().whole(RawMetadata(LATEST, answer(LATEST, topics)), parts.append)
+    steps = MetadataDecoder().decode_all(RawMetadata(LATEST, answer(LATEST, topics)), parts.append)
     told = at_once(steps)
     assert len(parts) > 2
     assert [state for part in parts for state in part] == told.changed

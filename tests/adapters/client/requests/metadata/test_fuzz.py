@@ -21,7 +21,7 @@ MUTATIONS = 60
 
 def decoded(version: int, data: bytes) -> WholeMetadata | None:
     try:
-        return at_once(MetadataDecoder().whole(RawMetadata(version, data)))
+        return at_once(MetadataDecoder().decode_all(RawMetadata(version, data)))
     except (ProtocolError, RequestError):
         return None
 
