@@ -1,4 +1,7 @@
-"""Reads `Security` settings from a Java `client.properties` file. Properties unrelated to security are ignored."""
+"""Reads `Security` settings, including the `sasl.*` properties, from a Java `client.properties` file.
+
+Properties unrelated to security are ignored.
+"""
 
 from __future__ import annotations
 

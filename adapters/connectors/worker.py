@@ -1,4 +1,7 @@
-"""A client for the REST API of a Kafka Connect worker. Any worker can respond for its whole cluster."""
+"""A client for the REST API of a Kafka Connect worker. Any worker can respond for its whole cluster.
+
+The connector list is polled repeatedly, so parsed entries are cached and reused while they are unchanged.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Apply metadata log batches in order, and produce the cluster events of each batch.
+"""Apply metadata log batches in order, and build cluster events from each batch or from the complete state.
 
 The image reads no clock and does no I/O, so the live follower, the segment reader and tests share it. Pass each
 batch to `MetadataImage.apply_batch`.

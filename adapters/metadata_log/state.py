@@ -1,4 +1,7 @@
-"""Hold the cluster state that results from the metadata log's records, and a journal of the current batch's changes."""
+"""Hold the cluster state that results from the metadata log's records, and a journal of the current batch's changes.
+
+The state includes the registered brokers and controllers.
+"""
 
 from __future__ import annotations
 

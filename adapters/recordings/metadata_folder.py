@@ -1,8 +1,14 @@
-"""Replay of a KRaft metadata log directory, starting from the oldest available state.
+"""Plays a `__cluster_metadata-0` directory as a tape, starting from the oldest available state.
 
-The directory is only read, and it may be in use. Records that are appended during playback are not seen. The
-files do not say which records are committed, so the last records of a replica may be ones that the cluster
-discarded.
+The directory is only read, and may be in use. Records appended during playback are not seen. Nothing in it says
+which records are committed, so the last records of a copy may be ones that the cluster discarded.
+
+A segment, `<base offset, 20 digits>.log`, holds consecutive batches of the log. A checkpoint, `<end offset, 20
+digits>-<epoch, 10 digits>.checkpoint`, is a snapshot of the state below its end offset.
+
+`00000000000000000000-0000000000.checkpoint` holds the records that the cluster was formatted with, and is not a
+state of the cluster. Files that end in `.part` or `.deleted` are incomplete. Source:
+`kafka.raft.KafkaMetadataLog` and `org.apache.kafka.snapshot.Snapshots`.
 """
 
 from __future__ import annotations

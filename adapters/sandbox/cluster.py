@@ -1,4 +1,8 @@
-"""The lifecycle of a sandbox: start, status, fault injection and shutdown, from this process or a later one."""
+"""Starts and stops a sandbox cluster, injects failures, and reports its status.
+
+A sandbox can be controlled by the process that started it, or later by another one. Its status comes from
+checking the processes that its state file names.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Checks whether nodes are safe to stop by querying every live broker twice, so that a momentary yes does not count."""
+"""Checks whether nodes are safe to stop by querying every live broker twice, so that a momentary yes does not count.
+
+A replica counts as in sync only if all brokers agree, because a broker that is cut off still reports stale
+ISRs.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Pure code that computes the effect of stopping each broker in a single pass over all partitions."""
+"""Computes the effect of stopping brokers: on a single partition, and for each broker in one pass over all
+partitions.
+
+Does no I/O.
+"""
 
 from __future__ import annotations
 

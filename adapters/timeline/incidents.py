@@ -1,4 +1,4 @@
-"""Attribute changes to their causes.
+"""Attribute changes to their causes, and decide how long a change waits for its cause.
 
 Every change is displayed immediately, but reporting it to listeners waits briefly for its cause.
 """

@@ -1,4 +1,7 @@
-"""Watches one cluster: evaluates its state every second, updates alerts and metrics, and saves the results."""
+"""Watches one cluster: evaluates its state every second, updates alerts and metrics, and saves the results.
+
+Also defines the Prometheus metrics for the cluster's problems and for the watcher's own health.
+"""
 
 from __future__ import annotations
 

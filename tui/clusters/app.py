@@ -1,4 +1,4 @@
-"""The Textual app that lists all clusters, and exits with the action to take next."""
+"""The application that lists all clusters, and its help text. It exits with the action to take next."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Reads and validates `config.toml`."""
+"""Reads and validates `config.toml`.
+
+Key names as users write them (`Ctrl-N`, `^n`, `Esc`) are converted to Textual's key names.
+"""
 
 from __future__ import annotations
 

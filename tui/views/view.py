@@ -1,4 +1,7 @@
-"""The base class of all views."""
+"""The base class of all views, which have a title line, content, and messages about data that could not be read.
+
+The navigation history is formatted as breadcrumbs, such as `Groups › reports › lag causes`.
+"""
 
 from __future__ import annotations
 

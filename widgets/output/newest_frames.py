@@ -1,4 +1,7 @@
-"""An app base class that sends only the newest frame, and only when the terminal has caught up."""
+"""An app base class that sends only the newest frame, and only when the terminal has caught up.
+
+It tracks how much output the terminal has yet to read, and how fast the terminal reads.
+"""
 
 from __future__ import annotations
 

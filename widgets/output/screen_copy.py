@@ -1,4 +1,7 @@
-"""A double buffer of the terminal's contents, used to send only the cells that changed."""
+"""A double buffer of the terminal's contents, used to send only the cells that changed.
+
+Each row is modelled cell by cell, to compute the escape sequences that turn one row into another.
+"""
 
 from __future__ import annotations
 

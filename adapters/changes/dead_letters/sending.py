@@ -1,4 +1,7 @@
-"""Sends the dead letters of a plan: first one trial record per cause, then the rest in rate-limited batches."""
+"""Sends the dead letters of a plan: first one trial record per cause, then the rest in rate-limited batches.
+
+The dead-letter topic is watched for the return of each trial record.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,11 @@
-"""Kafka's compression codecs. This is the only module that imports cramjam, which releases the GIL."""
+"""Kafka's compression codecs, and an upper bound on decompressed size.
+
+This is the only module that imports cramjam, which releases the GIL.
+
+A few kilobytes can be crafted to expand to gigabytes, so the bound is computed from the framing alone, without
+decompressing. It is never below the true size, and is close to it for the data that producers write. Sources:
+RFC 8878 (zstd), LZ4 frame format 1.6.2, RFC 1951 (a match of 258 bytes takes two bits).
+"""
 
 from __future__ import annotations
 

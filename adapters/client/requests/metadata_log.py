@@ -3,6 +3,9 @@
 The leader keeps no state for such a client (`LeaderState.updateReplicaState`), whereas an ID of 0 or more would
 appear in its quorum. For the checks that controllers make, see `KafkaRaftClient.handleFetchRequest` and
 `handleFetchSnapshotRequest`.
+
+The field tables are limited to what a client outside the quorum needs. kio would create sixteen classes before
+the first request, and copy each response of eight megabytes.
 """
 
 from __future__ import annotations

@@ -1,4 +1,6 @@
-"""Converts a record to editable form fields, and the edited fields back to a new record."""
+"""A record as editable form text, the record that results from the edits, and a field-by-field summary of JSON
+changes.
+"""
 
 from __future__ import annotations
 

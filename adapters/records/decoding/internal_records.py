@@ -1,4 +1,9 @@
-"""Parsing of `__consumer_offsets` and `__transaction_state` records into dicts of fields."""
+"""The record layouts of `__consumer_offsets` and `__transaction_state`, and their parsing into dicts of fields.
+
+The layouts are in wire order and use Kafka's field names. The source is the `common/message` files of the
+group-coordinator and transaction-coordinator modules in Kafka 4.4. Older record types are identified by their
+key version, as on the wire.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Creation of the key and value encoders for a topic, from the latest registry schemas or from schema files."""
+"""Creation of the key and value encoders for a topic, from the latest registry schemas or from schema files.
+
+Avro, Protobuf and JSON schemas are supported.
+"""
 
 from __future__ import annotations
 

@@ -1,5 +1,8 @@
 """Parsing of a single filter term: a condition on the key, value, a header, the time or a JSON field, or a
 search text.
+
+Texts are also searched for in the escaped forms that JSON libraries write. Many libraries escape non-ASCII
+characters, and PHP also escapes slashes.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Entry points for a search, either for a screen on another thread or for a command that consumes every match."""
+"""Runs a search across topics: finds the topics, runs a tail for each, and ends when all tails have ended.
+
+A search runs either in another thread, for a screen, or for a command that consumes every record.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,7 @@
 """Follows all topics with one recursive watch, or by polling on servers that have no such watches.
 
-A watch reports only paths. Changed paths are collected briefly and read in bulk, even during a full read.
+A watch reports only paths. The changed znodes below `/brokers/topics` are collected briefly and read again in
+bulk, even during a full read.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Runs `ktui produce` as a single guarded and audited change that is fed by standard input."""
+"""Runs `ktui produce` as a single guarded and audited change that is fed by standard input.
+
+Records are read line by line, without blocking the event loop.
+"""
 
 from __future__ import annotations
 

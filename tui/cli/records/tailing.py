@@ -1,4 +1,7 @@
-"""Runs `ktui tail`, writing records to standard output as fast as it accepts them and a summary to standard error."""
+"""Runs `ktui tail`, writing records to standard output as fast as it accepts them and a summary to standard error.
+
+A long search reports its progress: first an estimate of its size, then how much has been read.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""The form that resends a record. A wide terminal also shows the original record next to it."""
+"""The form that resends a record. A wide terminal also shows the original record next to it.
+
+The fields are compact, to leave space for the record's value, and mark the user's edits.
+"""
 
 from __future__ import annotations
 
