@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 from xdist.scheduler import LoadScopeScheduling
 
-from ktui.adapters.common.garbage import collect_in_short_steps
+from ktui.adapters.common.garbage import collect_with_short_pauses
 from tests.support import patience
 from tests.support.parsed_styles import parse_styles_once
 from tests.support.quiet_loop import look_instead_of_sleeping
@@ -111,7 +111,7 @@ def pytest_collection_finish() -> None:
     """Keep the collector away from ten thousand tests and their modules: it would go through them again and again."""
     gc.collect()
     gc.freeze()
-    collect_in_short_steps()  # As ktui does, and so as every test after the first that runs a command.
+    collect_with_short_pauses()  # As ktui does, and so as every test after the first that runs a command.
 
 
 class ByCluster(LoadScopeScheduling):  # type: ignore[misc]

@@ -162,7 +162,7 @@ def test_a_one_shot_command_loads_only_what_it_uses(command: str, also_unused: t
 
 def test_the_requests_of_one_shot_commands_do_not_load_kio() -> None:
     _, loaded = loaded_by(
-        "from ktui.adapters.client.connections.codec import ApiKey, codec_of\n"
+        "from ktui.adapters.client.connections.codec import ApiKey, get_codec\n"
         f"codec_of(ApiKey.DESCRIBE_CONFIGS, 4), codec_of(ApiKey.DESCRIBE_TOPIC_PARTITIONS, 0)\n{REPORT}"
     )
     assert "kio" not in loaded

@@ -10,7 +10,7 @@ from typing import Final
 import pytest
 
 from ktui.adapters.authentication.client_properties import read_security
-from ktui.adapters.authentication.oauth import NoToken
+from ktui.adapters.authentication.oauth import TokenError
 from ktui.adapters.authentication.security import (
     Mechanism,
     OAuthLogin,
@@ -18,9 +18,9 @@ from ktui.adapters.authentication.security import (
     Security,
     SecurityProtocol,
 )
-from ktui.adapters.authentication.token_endpoint import granted
+from ktui.adapters.authentication.token_endpoint import fetch_oauth_token
 from ktui.adapters.changes.groups.offsets_file import read_offsets
-from ktui.adapters.changes.reassignments.move_file import read_moves
+from ktui.adapters.changes.reassignments.move_file import read_reassignment_file
 from ktui.adapters.changes.spec import CreateTopic
 from ktui.adapters.changes.topics.definition import load_definition
 from ktui.adapters.common.addresses import Address
@@ -31,15 +31,15 @@ from ktui.adapters.common.text_files import read_text
 from ktui.adapters.connectors.config_file import read_config as read_config_of_connector
 from ktui.adapters.connectors.offsets import parse_offsets
 from ktui.adapters.connectors.offsets import read_offsets as read_connector_offsets
-from ktui.adapters.records.decoding.protobuf import reader_of
+from ktui.adapters.records.decoding.protobuf import create_reader
 from ktui.adapters.records.decoding.schema_files import read_schema
-from ktui.adapters.schemas.difference import fields_of
-from ktui.adapters.schemas.field import Field
-from ktui.adapters.zookeeper.connection.zk_config import ZkConfig, read_zk_config, zk_config_of
+from ktui.adapters.schemas.difference import parse_schema_fields
+from ktui.adapters.schemas.field import SchemaField
+from ktui.adapters.zookeeper.connection.zk_config import ZkConfig, parse_zk_config, read_zk_config
 from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl
 from ktui.tui.profiles.config import read_config
-from ktui.tui.profiles.secret_values import secret_of
-from ktui.tui.profiles.values import Table
+from ktui.tui.profiles.secret_values import read_secret
+from ktui.tui.profiles.values import ConfigTable
 from tests.support.as_saved import check_saved
 
 Chance = random.Random
@@ -109,19 +109,19 @@ def jaas(chance: Chance) -> str:
 
 
 def jaas_as_read(file: Path) -> object:
-    return zk_config_of(f"java.security.auth.login.config={file}", "zookeeper.properties").sasl
+    return parse_zk_config(f"java.security.auth.login.config={file}", "zookeeper.properties").sasl
 
 
 def secret_as_read(file: Path) -> object:
     file.chmod(0o600)
-    table = Table({"password": {"file": str(file)}}, (), "config.toml", "")
-    return secret_of(table, "password")
+    table = ConfigTable({"password": {"file": str(file)}}, (), "config.toml", "")
+    return read_secret(table, "password")
 
 
 def token_as_read(file: Path) -> object:
     try:
-        return granted(OAuthLogin(file.as_uri()))
-    except NoToken as error:
+        return fetch_oauth_token(OAuthLogin(file.as_uri()))
+    except TokenError as error:
         raise ConfigError(str(error)) from None
 
 
@@ -147,7 +147,7 @@ def proto(chance: Chance) -> str:
 
 def proto_as_read(file: Path) -> object:
     schema = read_schema(SchemaFile("orders", str(file)))
-    return reader_of(schema)("\0\n\7Zürich".encode())
+    return create_reader(schema)("\0\n\7Zürich".encode())
 
 
 def definition(chance: Chance) -> str:
@@ -209,12 +209,12 @@ READERS: Final[dict[str, tuple[Callable[[Path], object], object, Callable[[Chanc
     "token": (
         token_as_read, (Secret("ey.J0"), 0.0), lambda chance: chance.choice(("ey.J0", "\ney.J0 \n"))
     ),
-    "moves.json": (read_moves, {("a", 0): (1, 2), ("b", 7): (3,)}, moves),
+    "moves.json": (read_reassignment_file, {("a", 0): (1, 2), ("b", 7): (3,)}, moves),
     "offsets.csv": (
         lambda file: read_offsets(file, ["g"]), {"g": {("a", 0): 5, ("a", 1): 7, ("b", 0): 0}}, offsets
     ),
     "order.avsc": (
-        lambda file: fields_of("AVRO", read_text(file)), {"shop": Field("string", "Zürich")}, schema
+        lambda file: parse_schema_fields("AVRO", read_text(file)), {"shop": SchemaField("string", "Zürich")}, schema
     ),
     "order.proto": (proto_as_read, '{"shop":"Zürich","raw":""}', proto),
     "connector.json": (read_config_of_connector, S3, connector),

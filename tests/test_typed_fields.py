@@ -9,22 +9,22 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.changes.groups.reset_change import parse_only
-from ktui.adapters.changes.quotas.quota_fields import TO_SET
-from ktui.adapters.changes.reassignments.wanted import parse_moves, parse_partitions
-from ktui.adapters.changes.spec import parse_assignment, parse_configs, plain_value
+from ktui.adapters.changes.groups.reset_change import parse_topic_selection
+from ktui.adapters.changes.quotas.quota_fields import QUOTA_FIELDS
+from ktui.adapters.changes.reassignments.wanted import parse_assignments, parse_partitions
+from ktui.adapters.changes.spec import parse_assignment, parse_configs, to_broker_value
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.records.filters.filter_operands import partitions_of
-from ktui.adapters.records.tail_start import EARLIEST, Back, Offset, parse_start
-from ktui.adapters.typed.durations import duration_ms
-from ktui.adapters.typed.fields import Now, value_of
-from ktui.adapters.typed.sizes import size_bytes
+from ktui.adapters.records.filters.filter_operands import parse_partition_list
+from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset, parse_start
+from ktui.adapters.typed.durations import parse_duration_ms
+from ktui.adapters.typed.fields import FieldTimeContext, parse_field_value
+from ktui.adapters.typed.sizes import parse_size_bytes
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
 
 Chance = random.Random
 BLANKS: Final = ("", " ", "\N{NO-BREAK SPACE}", "\t ")
-PRODUCER, _, REQUESTS, *_ = TO_SET
+PRODUCER, _, REQUESTS, *_ = QUOTA_FIELDS
 UNITS: Final = (
     (1, ("ms", "msec", "milliseconds")), (1_000, ("s", "sec", "Seconds")), (60_000, ("m", "min", "Minutes")),
     (3_600_000, ("h", "H", "hrs", "hour")), (86_400_000, ("d", "D", "days")), (604_800_000, ("w", "Week", "weeks")),
@@ -87,26 +87,26 @@ def partitions(chance: Chance) -> tuple[str, object]:
 
 def start(chance: Chance) -> tuple[str, object]:
     word, expected = chance.choice(
-        (("earliest", EARLIEST), ("Beginning", EARLIEST), ("-5", Back(5)), ("+7", Offset(7)))
+        (("earliest", EARLIEST), ("Beginning", EARLIEST), ("-5", LastRecords(5)), ("+7", Offset(7)))
     )
     return spaced(chance, chance.choice((word, word.upper()))), expected
 
 
 READERS: Final[dict[str, tuple[Callable[[str], object], Callable[[Chance], tuple[str, object]]]]] = {
-    "durations": (duration_ms, duration),
-    "sizes": (size_bytes, size),
-    "limits in percent": (lambda text: value_of(REQUESTS, text, Now(lambda: 0)), percentage),
-    "limits of bytes": (lambda text: value_of(PRODUCER, text, Now(lambda: 0)), size),
+    "durations": (parse_duration_ms, duration),
+    "sizes": (parse_size_bytes, size),
+    "limits in percent": (lambda text: parse_field_value(REQUESTS, text, FieldTimeContext(lambda: 0)), percentage),
+    "limits of bytes": (lambda text: parse_field_value(PRODUCER, text, FieldTimeContext(lambda: 0)), size),
     "addresses": (lambda text: parse_addresses(text, "-b"), addresses),
     "ensembles": (lambda text: parse_ensemble(text, "-z"), ensemble),
-    "partitions": (partitions_of, partitions),
+    "partitions": (parse_partition_list, partitions),
     "starts": (lambda text: parse_start(text, 0), start),
     "topics with partitions": (
         lambda text: parse_partitions([text]), lambda chance: (spaced(chance, "a", ":", "0", ",", "3"), {"a": (0, 3)})
     ),
-    "topics of a reset": (parse_only, lambda chance: (spaced(chance, "a", ":", "0", ",", "3"), ("a", (0, 3)))),
+    "topics of a reset": (parse_topic_selection, lambda chance: (spaced(chance, "a", ":", "0", ",", "3"), ("a", (0, 3)))),
     "moves": (
-        lambda text: parse_moves([text]),
+        lambda text: parse_assignments([text]),
         lambda chance: (spaced(chance, "a", ":", "0", "=", "1", ":", "2"), {("a", 0): (1, 2)}),
     ),
     "assignments": (parse_assignment, lambda chance: (spaced(chance, "1", ":", "2", ",", "3:1"), ((1, 2), (3, 1)))),
@@ -137,12 +137,12 @@ def test_it_means_the_same_however_it_is_typed(name: str) -> None:
     ],
 )  # fmt: skip
 def test_settings_take_durations_and_sizes(name: str, text: str, plain: str) -> None:
-    assert plain_value(name, text) == plain
+    assert to_broker_value(name, text) == plain
     assert parse_configs([f"{name}={text}"]) == {name: plain}
 
 
 @pytest.mark.parametrize(("text", "advice"), [("6M", "30d for a month"), ("7,5d", "such as 7d, 36h")])
 def test_a_duration_that_no_broker_would_take(text: str, advice: str) -> None:
-    assert plain_value("retention.ms", text) == text
+    assert to_broker_value("retention.ms", text) == text
     with pytest.raises(ConfigError, match=advice):
         parse_configs([f"retention.ms={text}"])

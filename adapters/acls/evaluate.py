@@ -14,12 +14,19 @@ from enum import StrEnum
 from typing import Final
 
 from ktui.adapters.acls.hosts import host_matches, parse_cidr
-from ktui.adapters.acls.model import ALL, ANY_HOST, CLUSTER_NAME, AclEntry, Permission, ResourceKind
+from ktui.adapters.acls.model import (
+    ALL_OPERATIONS,
+    ANY_HOST,
+    CLUSTER_NAME,
+    AclEntry,
+    Permission,
+    ResourceKind,
+)
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-IMPLYING: Final = {
+IMPLIED_BY: Final = {
     AclOperation.DESCRIBE: (AclOperation.READ, AclOperation.WRITE, AclOperation.DELETE, AclOperation.ALTER),
     AclOperation.DESCRIBE_CONFIGS: (AclOperation.ALTER_CONFIGS,),
 }
@@ -57,7 +64,7 @@ OPERATIONS: Final = {
 """The operations that each resource type supports (`AclEntry.supportedOperations`)."""
 
 
-class AccessAnswer(StrEnum):
+class AccessDecision(StrEnum):
     """The outcome of evaluating ACLs for one operation."""
 
     ALLOWED = "allowed"
@@ -76,7 +83,7 @@ class AccessAnswer(StrEnum):
 class AccessVerdict:
     """An access decision and the ACLs behind it. It applies to any principal that is not a super user."""
 
-    answer: AccessAnswer
+    answer: AccessDecision
     decided_by: tuple[AclEntry, ...] = ()
     """The ACLs that deny, or else those that allow. If the outcome is unknown, the ACLs that may decide it."""
     elsewhere: tuple[AclEntry, ...] = ()
@@ -87,17 +94,17 @@ class AccessVerdict:
         """Return a message that explains the decision and names the ACLs behind it."""
         deciding = "; ".join(entry.text for entry in self.decided_by)
         match self.answer:
-            case AccessAnswer.ALLOWED:
+            case AccessDecision.ALLOWED:
                 message = f"Allowed by: {deciding}."
-            case AccessAnswer.DENIED:
+            case AccessDecision.DENIED:
                 message = f"Denied by: {deciding}."
-            case AccessAnswer.NOT_ALLOWED:
+            case AccessDecision.NOT_ALLOWED:
                 message = "Not allowed: the resource has ACLs, and none of them allows this operation."
-            case AccessAnswer.NO_RULE:
+            case AccessDecision.NO_RULE:
                 message = (
                     "No ACL covers this resource, so allow.everyone.if.no.acl.found decides (default: false)."
                 )
-            case AccessAnswer.UNKNOWN:
+            case AccessDecision.UNKNOWN:
                 message = (
                     f"Depends on: {deciding}. A CIDR range applies only if the client host is an IP address "
                     "and all brokers run Kafka 4.4 or later. ktui could not confirm this."
@@ -106,7 +113,7 @@ class AccessVerdict:
         return f"{message} The result differs for some hosts: {hosts}." if hosts else message
 
 
-def may(
+def evaluate_access(
     entries: Iterable[AclEntry],
     principal: str,
     operation: AclOperation,
@@ -123,7 +130,7 @@ def may(
     """
     covering = [entry for entry in entries if entry.covers(kind, name)]
     if not covering:
-        return AccessVerdict(AccessAnswer.NO_RULE)
+        return AccessVerdict(AccessDecision.NO_RULE)
     applicable = [entry for entry in covering if entry.concerns(principal)]
     if has_cidr is False:
         applicable = [entry for entry in applicable if parse_cidr(entry.host) is None]
@@ -131,16 +138,18 @@ def may(
     allowing = [entry for entry in applicable if _allows(entry, operation)]
     denied, maybe_denied = _match_host(denying, host, has_cidr)
     if denied:
-        return AccessVerdict(AccessAnswer.DENIED, denied)
+        return AccessVerdict(AccessDecision.DENIED, denied)
     granted, maybe_granted = _match_host(allowing, host, has_cidr)
     if granted and not maybe_denied:
-        return AccessVerdict(AccessAnswer.ALLOWED, granted, tuple(denying) if host is None else ())
+        return AccessVerdict(AccessDecision.ALLOWED, granted, tuple(denying) if host is None else ())
     if granted or maybe_granted:
-        return AccessVerdict(AccessAnswer.UNKNOWN, maybe_denied if granted else maybe_denied + maybe_granted)
-    return AccessVerdict(AccessAnswer.NOT_ALLOWED, (), tuple(allowing) if host is None else ())
+        return AccessVerdict(
+            AccessDecision.UNKNOWN, maybe_denied if granted else maybe_denied + maybe_granted
+        )
+    return AccessVerdict(AccessDecision.NOT_ALLOWED, (), tuple(allowing) if host is None else ())
 
 
-def verdicts(
+def evaluate_all_operations(
     entries: Sequence[AclEntry],
     principal: str,
     kind: ResourceKind,
@@ -151,7 +160,7 @@ def verdicts(
 ) -> dict[AclOperation, AccessVerdict]:
     """Evaluate a principal's access to a resource for every operation that its type supports."""
     return {
-        operation: may(entries, principal, operation, kind, name, host=host, has_cidr=has_cidr)
+        operation: evaluate_access(entries, principal, operation, kind, name, host=host, has_cidr=has_cidr)
         for operation in OPERATIONS[kind]
     }
 
@@ -171,10 +180,10 @@ def _match_host(
 
 def _denies(entry: AclEntry, operation: AclOperation) -> bool:
     """Return whether the ACL denies this operation."""
-    return entry.permission == Permission.DENY and entry.operation in (ALL, operation)
+    return entry.permission == Permission.DENY and entry.operation in (ALL_OPERATIONS, operation)
 
 
 def _allows(entry: AclEntry, operation: AclOperation) -> bool:
     """Return whether the ACL allows this operation, directly or by implication."""
-    sufficient = (ALL, operation, *IMPLYING.get(operation, ()))
+    sufficient = (ALL_OPERATIONS, operation, *IMPLIED_BY.get(operation, ()))
     return entry.permission == Permission.ALLOW and entry.operation in sufficient

@@ -9,7 +9,7 @@ from typing import Final
 
 from ktui.frozen import frozen
 
-ALL: Final = "All"
+ALL_OPERATIONS: Final = "All"
 """The ACL operation that matches every operation."""
 ANY_PRINCIPAL: Final = "User:*"
 ANY_HOST: Final = "*"
@@ -28,7 +28,7 @@ class ResourceKind(StrEnum):
     USER = "User"
 
 
-class Pattern(StrEnum):
+class AclPatternType(StrEnum):
     """The way in which an ACL's resource name is matched."""
 
     LITERAL = "literal"
@@ -44,7 +44,7 @@ class Permission(StrEnum):
     DENY = "Deny"
 
 
-def exact(name: str) -> str:
+def quote_if_padded(name: str) -> str:
     """Return the name, in quotes if it is empty or has leading or trailing whitespace."""
     return name if name == name.strip() and name else f'"{name}"'
 
@@ -68,25 +68,27 @@ class AclEntry:
         """Return the ACL as one line, such as `Allow User:alice Read on Topic orders* from 10.0.0.1`."""
         name = "" if self.kind == ResourceKind.CLUSTER else f" {self.name_text}"
         host = "" if self.host == ANY_HOST else f" from {self.host}"
-        return f"{self.permission} {exact(self.principal)} {self.operation} on {self.kind}{name}{host}"
+        return (
+            f"{self.permission} {quote_if_padded(self.principal)} {self.operation} on {self.kind}{name}{host}"
+        )
 
     @property
     def name_text(self) -> str:
         """Return the resource name for display: `orders`, `ord*` for a prefix, or `"ord*"` for a literal name
         with a star.
         """
-        if self.pattern == Pattern.PREFIXED:
-            return f"{exact(self.name)}*"
+        if self.pattern == AclPatternType.PREFIXED:
+            return f"{quote_if_padded(self.name)}*"
         has_star = "*" in self.name and self.name != ANY_NAME
-        return f'"{self.name}"' if has_star else exact(self.name)
+        return f'"{self.name}"' if has_star else quote_if_padded(self.name)
 
     def covers(self, kind: str, name: str) -> bool:
         """Return whether the ACL's resource pattern matches this resource."""
         if self.kind != kind:
             return False
-        if self.pattern == Pattern.PREFIXED:
+        if self.pattern == AclPatternType.PREFIXED:
             return name.startswith(self.name)
-        return self.pattern == Pattern.LITERAL and self.name in (name, ANY_NAME)
+        return self.pattern == AclPatternType.LITERAL and self.name in (name, ANY_NAME)
 
     def concerns(self, principal: str) -> bool:
         """Return whether the ACL applies to this principal, directly or through `User:*`."""

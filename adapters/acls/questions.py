@@ -13,22 +13,22 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import RequestError
 
-ANSWER_S: Final = 5.0
+RESPONSE_TIMEOUT_S: Final = 5.0
 
 
-async def fetch_acls(pool: LinkPool, *, timeout_s: float = ANSWER_S) -> tuple[AclEntry, ...]:
+async def fetch_acls(pool: LinkPool, *, timeout_s: float = RESPONSE_TIMEOUT_S) -> tuple[AclEntry, ...]:
     """Fetch all ACLs. Raises RequestError (SECURITY_DISABLED) if the cluster has no authorizer."""
     return await KafkaClient(pool, timeout_s=timeout_s).on_any_broker(ApiKey.DESCRIBE_ACLS, describe_acls)
 
 
-async def fetch_users(pool: LinkPool, *, timeout_s: float = ANSWER_S) -> tuple[ScramUser, ...]:
+async def fetch_users(pool: LinkPool, *, timeout_s: float = RESPONSE_TIMEOUT_S) -> tuple[ScramUser, ...]:
     """Fetch all SCRAM users."""
     return await KafkaClient(pool, timeout_s=timeout_s).on_any_broker(
         ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, describe_scram_users
     )
 
 
-async def fetch_quotas(pool: LinkPool, *, timeout_s: float = ANSWER_S) -> tuple[Quota, ...]:
+async def fetch_quotas(pool: LinkPool, *, timeout_s: float = RESPONSE_TIMEOUT_S) -> tuple[Quota, ...]:
     """Fetch all client quotas."""
     return await KafkaClient(pool, timeout_s=timeout_s).on_any_broker(
         ApiKey.DESCRIBE_CLIENT_QUOTAS, describe_quotas

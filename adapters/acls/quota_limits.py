@@ -14,7 +14,7 @@ _UNITS: Final = ("B", "kB", "MB", "GB", "TB")
 
 @method_aliases(word="option_name")
 @frozen
-class Limit:
+class QuotaType:
     """A type of client quota, such as the producer byte rate."""
 
     key: str
@@ -33,32 +33,35 @@ class Limit:
         return self.name.replace(" ", "-")
 
 
-PRODUCER: Final = Limit("producer_byte_rate", "producer rate", "")
-CONSUMER: Final = Limit("consumer_byte_rate", "consumer rate", "")
-REQUESTS: Final = Limit("request_percentage", "request percentage", "%")
-MUTATIONS: Final = Limit("controller_mutation_rate", "controller mutation rate", "/s", is_by_broker=False)
-CONNECTIONS: Final = Limit("connection_creation_rate", "connection rate", "/s", is_of_addresses=True)
+PRODUCER: Final = QuotaType("producer_byte_rate", "producer rate", "")
+CONSUMER: Final = QuotaType("consumer_byte_rate", "consumer rate", "")
+REQUESTS: Final = QuotaType("request_percentage", "request percentage", "%")
+MUTATIONS: Final = QuotaType("controller_mutation_rate", "controller mutation rate", "/s", is_by_broker=False)
+CONNECTIONS: Final = QuotaType("connection_creation_rate", "connection rate", "/s", is_of_addresses=True)
 LIMITS: Final = (PRODUCER, CONSUMER, REQUESTS, MUTATIONS, CONNECTIONS)
-BY_KEY: Final[Mapping[str, Limit]] = {limit.key: limit for limit in LIMITS}
+BY_KEY: Final[Mapping[str, QuotaType]] = {limit.key: limit for limit in LIMITS}
 
 
 V = TypeVar("V")
 
 
-def in_order(limits: Mapping[str, V]) -> dict[str, V]:
+def sort_quota_values(limits: Mapping[str, V]) -> dict[str, V]:
     """Return quota values in display order, with unrecognized keys last."""
     keys = (*(key for key in BY_KEY if key in limits), *sorted(limits.keys() - BY_KEY.keys()))
     return {key: limits[key] for key in keys}
 
 
-def name_of(key: str) -> str:
+def quota_display_name(key: str) -> str:
     """Return the display name for a quota key, or the key itself if it is not recognized."""
     return BY_KEY[key].name if key in BY_KEY else key
 
 
 def limits_text(limits: Mapping[str, float | None]) -> str:
     """Format quota values as one line, such as `producer rate 20 MB/s, request percentage 200%`."""
-    return ", ".join(f"{name_of(key)} {value_text(key, value)}" for key, value in in_order(limits).items())
+    return ", ".join(
+        f"{quota_display_name(key)} {value_text(key, value)}"
+        for key, value in sort_quota_values(limits).items()
+    )
 
 
 def value_text(key: str, value: float | None) -> str:

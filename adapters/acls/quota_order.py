@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final, TypeAlias
 
-from ktui.adapters.acls.model import Quota, exact
+from ktui.adapters.acls.model import Quota, quote_if_padded
 
 Entity: TypeAlias = Mapping[str, str | None]
 """The names by entity type, as in `Quota.entity`. None means the default for that type."""
@@ -22,29 +22,30 @@ DEFAULT: Final = "(default)"
 def entity_text(entity: Entity) -> str:
     """Format a quota entity, such as `user alice, client-id (default)`."""
     return ", ".join(
-        f"{kind} {DEFAULT if name is None else exact(name)}" for kind, name in in_order(entity).items()
+        f"{kind} {DEFAULT if name is None else quote_if_padded(name)}"
+        for kind, name in sort_entity(entity).items()
     )
 
 
-def in_order(entity: Entity) -> Entity:
+def sort_entity(entity: Entity) -> Entity:
     """Return the entity with its types in display order: user, client ID, IP address, then any others."""
     kinds = (*(kind for kind in KINDS if kind in entity), *sorted(entity.keys() - {*KINDS}))
     return {kind: entity[kind] for kind in kinds}
 
 
-def is_for_others(entity: Entity) -> bool:
+def is_default_entity(entity: Entity) -> bool:
     """Return whether any part of the entity is a default instead of a name."""
     return None in entity.values()
 
 
-def closer(entity: Entity, key: str, quotas: Iterable[Quota]) -> Iterator[Quota]:
+def overriding_quotas(entity: Entity, key: str, quotas: Iterable[Quota]) -> Iterator[Quota]:
     """Yield the more specific quotas that override this entity's value for some of its clients, most specific first."""
     yield from _overlapping_quotas(
         entity, key, (quota for quota in quotas if _precedence(quota.entity) < _precedence(entity))
     )
 
 
-def instead(entity: Entity, key: str, quotas: Iterable[Quota]) -> Iterator[Quota]:
+def fallback_quotas(entity: Entity, key: str, quotas: Iterable[Quota]) -> Iterator[Quota]:
     """Yield the quotas that apply if this entity has no value for `key`, most specific first.
 
     The last one is the first quota that covers all of the entity's clients.

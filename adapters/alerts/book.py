@@ -12,29 +12,29 @@ from ktui.adapters.alerts.model import Alert, Sighting
 from ktui.adapters.problems.model import Severity
 from ktui.aliases import method_aliases
 
-HEAL_S: Final = 60.0
+RESOLVE_AFTER_S: Final = 60.0
 """How long a problem must be gone before its alert resolves. An earlier recurrence is the same alert."""
-PLANNED_HOLD_S: Final = 600.0
+PLANNED_PENDING_S: Final = 600.0
 """The pending period for a broker that was shut down cleanly, as long as the problem is not critical."""
-WORSE_HOLD_S: Final = 30.0
+ESCALATION_PENDING_S: Final = 30.0
 """The longest pending period for a warning that has become critical."""
 SETTLE_S: Final = 3.0
 """The minimum time to observe a problem, however old it is, since its explanation may appear slightly later."""
-OWED_S: Final = 86_400.0
+MAX_UNDELIVERED_AGE_S: Final = 86_400.0
 """The time after which a resolved alert is dropped, even if a receiver has not accepted it."""
 FORGET_S: Final = 900.0
 """A cause that has no alert yet starts a new pending period after it has been absent for this long."""
-MOST_OF_A_KIND: Final = 50
+MAX_ALERTS_PER_KIND: Final = 50
 """The limit of alerts per kind and severity for groups and connectors. One summary alert covers the rest."""
 _SUMMARY: Final = " summary"
 """The suffix that turns a kind into the cause name of its summary alert. No problem has such a key."""
 
-IsSeenWell = Callable[[str, str | None], bool]
+IsRecovered = Callable[[str, str | None], bool]
 """A function that takes a cause's kind and subject, and returns whether it is confirmed gone or less severe."""
 
 
 @dataclass(slots=True, eq=False)
-class Entry:
+class AlertEntry:
     """An alert, with the IDs of the receivers that have accepted its start and its resolution."""
 
     alert: Alert
@@ -57,7 +57,7 @@ class Receipt(NamedTuple):
     is_resolved: bool
     repeat_until: float = 0.0
 
-    def apply_to(self, entry: Entry) -> None:
+    def apply_to(self, entry: AlertEntry) -> None:
         """Mark the entry as delivered to this receipt's receiver."""
         (entry.knows_end if self.is_resolved else entry.knows_start).add(self.receiver_id)
         entry.repeat_until = max(entry.repeat_until, self.repeat_until)
@@ -75,7 +75,7 @@ class _Cause:
     well_from: float | None = None
     """The time since which the cause has been confirmed gone, or None."""
     is_planned: bool = False
-    entries: list[Entry] = field(default_factory=list)
+    entries: list[AlertEntry] = field(default_factory=list)
     """The firing alerts. A warning stays when a critical alert follows, as resolving it would look like good news."""
     absent_from: float | None = None
     """The time since which the cause has not been observed, whether or not it is confirmed gone."""
@@ -92,13 +92,13 @@ _FIELD_NAMES: Final = {kind: [item.name for item in fields(kind)] for kind in (A
 
 
 @method_aliases(forget_told="prune_delivered", of="from_document", take="update", unhealed="active_alerts")
-class AlertBook:
+class AlertTracker:
     """A tracker that fires and resolves the alerts of one cluster, and records their delivery."""
 
     def __init__(self, cluster: str) -> None:
         self._cluster = cluster
         self._causes: dict[str, _Cause] = {}
-        self._ended: list[Entry] = []
+        self._ended: list[AlertEntry] = []
         """The resolved alerts, kept until every receiver has accepted them."""
         self._steady: dict[str, tuple[Severity | None, float]] = {}
         """Each cause's last severity seen by this process (None if healthy), and the time since which it has held."""
@@ -114,7 +114,7 @@ class AlertBook:
         """Deliveries that have not been saved yet."""
 
     @property
-    def entries(self) -> list[Entry]:
+    def entries(self) -> list[AlertEntry]:
         """Return all alert entries in delivery order: resolved alerts first, then firing ones."""
         return [*self._ended, *(entry for cause in self._causes.values() for entry in cause.entries)]
 
@@ -124,7 +124,7 @@ class AlertBook:
         causes = (cause for cause in self._causes.values() if cause.well_from is None)
         return [entry.alert for cause in causes for entry in cause.entries]
 
-    def update(self, sightings: Iterable[Sighting], is_seen_well: IsSeenWell, now: float) -> list[Alert]:
+    def update(self, sightings: Iterable[Sighting], is_seen_well: IsRecovered, now: float) -> list[Alert]:
         """Update the tracker with the problems observed now, and return the alerts that fire or resolve as a result."""
         seen = {sighting.cause: sighting for sighting in sightings}
         self._forget_absent(now)
@@ -177,12 +177,12 @@ class AlertBook:
             entry
             for entry in self._ended
             if (any(map(entry.is_owed_to, receivers)) or now < entry.repeat_until)
-            and now - (entry.alert.ends_at or 0.0) < OWED_S
+            and now - (entry.alert.ends_at or 0.0) < MAX_UNDELIVERED_AGE_S
         ]
         self.is_changed |= len(retained) < len(self._ended)
         self._ended = retained
 
-    def mark_delivered(self, entry: Entry, receipt: Receipt) -> None:
+    def mark_delivered(self, entry: AlertEntry, receipt: Receipt) -> None:
         """Record a delivery, unless it only repeated an earlier one."""
         if receipt.receiver_id not in (entry.knows_end if receipt.is_resolved else entry.knows_start):
             receipt.apply_to(entry)
@@ -202,7 +202,7 @@ class AlertBook:
                 names[cause.kind].append(name)
         return dict(names)
 
-    def _handle_sighting(self, sighting: Sighting, is_recovered: IsSeenWell, now: float) -> list[Alert]:
+    def _handle_sighting(self, sighting: Sighting, is_recovered: IsRecovered, now: float) -> list[Alert]:
         """Update a cause that is currently observed, and return the alerts that fire or resolve as a result."""
         cause = self._track_cause(sighting, now)
         if cause.held_from is None:
@@ -217,12 +217,14 @@ class AlertBook:
             return self._fire_first(cause, sighting, now) if is_due else []
         if cause.entries[-1].alert.severity is Severity.RED:
             return self._downgrade(cause, sighting, is_recovered, now)
-        is_due = sighting.severity is Severity.RED and steady_s >= min(sighting.hold_s, WORSE_HOLD_S)
+        is_due = sighting.severity is Severity.RED and steady_s >= min(sighting.hold_s, ESCALATION_PENDING_S)
         return [self._fire(cause, sighting, now - steady_s)] if is_due else []
 
     def _fire_first(self, cause: _Cause, sighting: Sighting, now: float) -> list[Alert]:
         """Fire and return a cause's first alert, or return nothing if its kind has reached the alert limit."""
-        is_over_limit = sighting.is_capped and self._firing[cause.kind, sighting.severity] >= MOST_OF_A_KIND
+        is_over_limit = (
+            sighting.is_capped and self._firing[cause.kind, sighting.severity] >= MAX_ALERTS_PER_KIND
+        )
         self.is_changed |= is_over_limit != cause.is_over_limit
         cause.is_over_limit = is_over_limit
         if is_over_limit:
@@ -231,7 +233,7 @@ class AlertBook:
         return [self._fire(cause, sighting, min(cause.since, now))]
 
     def _downgrade(
-        self, cause: _Cause, sighting: Sighting, is_recovered: IsSeenWell, now: float
+        self, cause: _Cause, sighting: Sighting, is_recovered: IsRecovered, now: float
     ) -> list[Alert]:
         """Resolve a critical alert once its cause has been only a warning for a minute, so that it can fire again.
 
@@ -241,7 +243,7 @@ class AlertBook:
         checked = ((sighting.kind, sighting.subject), *sighting.related)
         if sighting.severity is Severity.RED or not all(is_recovered(*problem) for problem in checked):
             return []
-        if now - before < HEAL_S:
+        if now - before < RESOLVE_AFTER_S:
             self._warning_since[sighting.cause] = min(before, now)
             return []
         changed = self._resolve(cause, cause.entries[-1:], before, "downgraded to a warning")
@@ -252,12 +254,12 @@ class AlertBook:
         alert = Alert(
             self._cluster, sighting.key, sighting.kind, sighting.severity, starts_at, sighting.annotations
         )
-        cause.entries.append(Entry(alert))
+        cause.entries.append(AlertEntry(alert))
         self.is_changed = True
         return alert
 
     def _resolve(
-        self, cause: _Cause, entries: Sequence[Entry], ends_at: float, reason: str = ""
+        self, cause: _Cause, entries: Sequence[AlertEntry], ends_at: float, reason: str = ""
     ) -> list[Alert]:
         """Resolve and return some alerts of a cause. Pass `reason` if the problem is not gone: it is added to
         the summary.
@@ -315,7 +317,7 @@ class AlertBook:
         self._restored.discard(name)
         if cause.well_from is None or cause.well_from > now:
             cause.well_from, self.is_changed = now, True
-        if self._track_severity(name, None, now) < SETTLE_S or now - cause.well_from < HEAL_S:
+        if self._track_severity(name, None, now) < SETTLE_S or now - cause.well_from < RESOLVE_AFTER_S:
             return []
         self._drop(name)
         return self._resolve(cause, cause.entries, cause.well_from)
@@ -342,7 +344,7 @@ class AlertBook:
         }
 
     @classmethod
-    def from_document(cls, cluster: str, document: Any) -> AlertBook:
+    def from_document(cls, cluster: str, document: Any) -> AlertTracker:
         """Restore a tracker from the output of `document()`.
 
         Raises LookupError, TypeError, ValueError or AttributeError if the document is malformed.
@@ -375,7 +377,7 @@ class AlertBook:
                 receipt.apply_to(entries[receipt.entry_id])
 
 
-def receipt_of(row: Any) -> Receipt:
+def parse_receipt(row: Any) -> Receipt:
     """Parse a stored receipt. Raises TypeError or ValueError."""
     entry_id, receiver_id, is_resolved, repeat_until = row
     return Receipt(str(entry_id), str(receiver_id), bool(is_resolved), float(repeat_until))
@@ -383,7 +385,9 @@ def receipt_of(row: Any) -> Receipt:
 
 def _pending_period_s(cause: _Cause, sighting: Sighting) -> float:
     """Return the pending period of a sighting, which is longer for a planned shutdown that is not critical."""
-    return PLANNED_HOLD_S if cause.is_planned and sighting.severity is not Severity.RED else sighting.hold_s
+    return (
+        PLANNED_PENDING_S if cause.is_planned and sighting.severity is not Severity.RED else sighting.hold_s
+    )
 
 
 def _summary_sighting(kind: str, covered: Sequence[Sighting]) -> Sighting:
@@ -393,11 +397,11 @@ def _summary_sighting(kind: str, covered: Sequence[Sighting]) -> Sighting:
     )
     annotations = {
         "summary": f"{len(covered):,} more {kind} problem{'' if len(covered) == 1 else 's'}",
-        "description": f"At most {MOST_OF_A_KIND} alerts fire per kind and severity. The ktui_problem metric lists all "
+        "description": f"At most {MAX_ALERTS_PER_KIND} alerts fire per kind and severity. The ktui_problem metric lists all "
         "problems.",
     }
     # The pending period lets a problem that has become critical fire its own alert first.
-    return Sighting(kind + _SUMMARY, f"{kind}:*", kind, severity, WORSE_HOLD_S, annotations)
+    return Sighting(kind + _SUMMARY, f"{kind}:*", kind, severity, ESCALATION_PENDING_S, annotations)
 
 
 def _shallow_asdict(instance: Alert | _Cause) -> dict[str, Any]:
@@ -405,7 +409,7 @@ def _shallow_asdict(instance: Alert | _Cause) -> dict[str, Any]:
     return {name: getattr(instance, name) for name in _FIELD_NAMES[type(instance)]}
 
 
-def _serialize_entry(entry: Entry) -> object:
+def _serialize_entry(entry: AlertEntry) -> object:
     """Return an alert entry as a JSON-serializable dictionary."""
     return {
         **_shallow_asdict(entry.alert),
@@ -416,7 +420,7 @@ def _serialize_entry(entry: Entry) -> object:
     }
 
 
-def _parse_entry(stored: Any) -> Entry:
+def _parse_entry(stored: Any) -> AlertEntry:
     """Restore an alert entry from its stored dictionary."""
     alert = Alert(
         str(stored["cluster"]),
@@ -428,7 +432,7 @@ def _parse_entry(stored: Any) -> Entry:
         _optional_float(stored["ends_at"]),
     )
     repeat_until, entry_id = float(stored.get("repeat_until", 0.0)), str(stored.get("id", ""))
-    return Entry(alert, set(stored["knows_start"]), set(stored["knows_end"]), repeat_until, entry_id)
+    return AlertEntry(alert, set(stored["knows_start"]), set(stored["knows_end"]), repeat_until, entry_id)
 
 
 def _optional_float(value: Any) -> float | None:

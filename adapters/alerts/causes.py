@@ -7,48 +7,48 @@ from typing import Final
 
 from ktui.adapters.alerts.model import BLIND, Sighting
 from ktui.adapters.cluster.disks import copies, growth
-from ktui.adapters.cluster.health import SEVERITY, Health, PartitionClass
-from ktui.adapters.cluster.model import HIDDEN, MIN_ISR, NOT_REPORTED, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass, PartitionHealth
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, MIN_ISR, NOT_REPORTED, BrokerState, ClusterSnapshot
 from ktui.adapters.groups.availability import Availability
-from ktui.adapters.groups.judgement import UNKNOWN_PATIENCE_S, has_age
+from ktui.adapters.groups.judgement import DEFAULT_STALL_TIMEOUT_S, has_age
 from ktui.adapters.groups.model import EMPTY_STATES, LagStatus
-from ktui.adapters.groups.view import GroupsView
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.problems.model import Kind, Problem, Severity, key_of
-from ktui.adapters.timeline.kinds import Kind as Step
+from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity, problem_key
+from ktui.adapters.timeline.kinds import EventKind as Step
 
 Annotate = Callable[[Problem], Mapping[str, str]]
 """A function that returns the alert annotations for a problem."""
 
-HOLDS_S: Final[Mapping[Kind, float]] = {
-    Kind.UNCLEAN_ELECTION: 0,
-    Kind.CLUSTER_UNREACHABLE: 30,
-    Kind.CLUSTER_MISMATCH: 30,
-    Kind.NO_CONTROLLER: 30,
-    Kind.ZOOKEEPER_UNREACHABLE: 30,
-    Kind.PARTITIONS_OFFLINE: 30,
-    Kind.UNDER_MIN_ISR: 30,
-    Kind.LOG_DIRECTORY_FAILED: 30,
-    Kind.BROKER_MISSING: 60,
-    Kind.BROKER_FENCED: 60,
-    Kind.CONTROLLER_MISSING: 60,
-    Kind.CONNECTOR_FAILED: 60,
-    Kind.TASK_FAILED: 60,
-    Kind.UNDER_REPLICATED: 300,
-    Kind.DISK_FULL: 300,
-    Kind.INTERNAL_TOPIC_MISSING: 300,
-    Kind.GROUP_STUCK: 300,
-    Kind.GROUP_LOSING_RECORDS: 300,
-    Kind.GROUP_BEHIND: 300,
-    Kind.OPEN_TRANSACTION: 300,
-    Kind.THROTTLE_LEFT: 900,
-    Kind.MOVE_STUCK: 900,
-    Kind.CERTIFICATE_ENDS: 3_600,
+PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
+    ProblemKind.UNCLEAN_ELECTION: 0,
+    ProblemKind.CLUSTER_UNREACHABLE: 30,
+    ProblemKind.CLUSTER_MISMATCH: 30,
+    ProblemKind.NO_CONTROLLER: 30,
+    ProblemKind.ZOOKEEPER_UNREACHABLE: 30,
+    ProblemKind.PARTITIONS_OFFLINE: 30,
+    ProblemKind.UNDER_MIN_ISR: 30,
+    ProblemKind.LOG_DIRECTORY_FAILED: 30,
+    ProblemKind.BROKER_MISSING: 60,
+    ProblemKind.BROKER_FENCED: 60,
+    ProblemKind.CONTROLLER_MISSING: 60,
+    ProblemKind.CONNECTOR_FAILED: 60,
+    ProblemKind.TASK_FAILED: 60,
+    ProblemKind.UNDER_REPLICATED: 300,
+    ProblemKind.DISK_FULL: 300,
+    ProblemKind.INTERNAL_TOPIC_MISSING: 300,
+    ProblemKind.GROUP_STUCK: 300,
+    ProblemKind.GROUP_LOSING_RECORDS: 300,
+    ProblemKind.GROUP_BEHIND: 300,
+    ProblemKind.OPEN_TRANSACTION: 300,
+    ProblemKind.THROTTLE_LEFT: 900,
+    ProblemKind.MOVE_STUCK: 900,
+    ProblemKind.CERTIFICATE_ENDS: 3_600,
 }
 """How long each kind of problem must last before its alert fires. Other kinds are notes and never alert."""
-BLIND_HOLD_S: Final = 30.0
-PARTLY_BLIND_HOLD_S: Final = 300.0
-NO_ANSWER_YET: Final = "no response yet"
+BLIND_PENDING_S: Final = 30.0
+PARTLY_BLIND_PENDING_S: Final = 300.0
+NO_RESPONSE_YET: Final = "no response yet"
 PARTS: Final[Mapping[str, tuple[str, ...]]] = {
     "topics": ("topics", "some topics", MIN_ISR),
     "groups": ("groups",),
@@ -56,39 +56,49 @@ PARTS: Final[Mapping[str, tuple[str, ...]]] = {
 }
 """The parts that have a `watcher-blind` alert of their own, with the gaps in `not_known` that raise it."""
 
-_BROKER_KINDS: Final = (Kind.BROKER_MISSING, Kind.BROKER_FENCED)
-_EXPLAINS_GAP: Final[Mapping[str, tuple[Kind, ...]]] = {
-    "topics": (Kind.ZOOKEEPER_UNREACHABLE,),
+_BROKER_KINDS: Final = (ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED)
+_EXPLAINS_GAP: Final[Mapping[str, tuple[ProblemKind, ...]]] = {
+    "topics": (ProblemKind.ZOOKEEPER_UNREACHABLE,),
     "groups": _BROKER_KINDS,
 }
 """The problems that explain missing data: ZooKeeper stores topic configs, and a group needs its coordinator."""
-_DISK_KINDS: Final = (Kind.LOG_DIRECTORY_FAILED, Kind.DISK_FULL)
-_GROUP_KINDS: Final = (Kind.GROUP_STUCK, Kind.GROUP_LOSING_RECORDS, Kind.GROUP_BEHIND, Kind.OPEN_TRANSACTION)
-_CONNECTOR_KINDS: Final = (Kind.CONNECTOR_FAILED, Kind.TASK_FAILED)
-_SAME_CAUSE: Final = {Kind.BROKER_FENCED: Kind.BROKER_MISSING, Kind.TASK_FAILED: Kind.CONNECTOR_FAILED}
+_DISK_KINDS: Final = (ProblemKind.LOG_DIRECTORY_FAILED, ProblemKind.DISK_FULL)
+_GROUP_KINDS: Final = (
+    ProblemKind.GROUP_STUCK,
+    ProblemKind.GROUP_LOSING_RECORDS,
+    ProblemKind.GROUP_BEHIND,
+    ProblemKind.OPEN_TRANSACTION,
+)
+_CONNECTOR_KINDS: Final = (ProblemKind.CONNECTOR_FAILED, ProblemKind.TASK_FAILED)
+_SAME_CAUSE: Final = {
+    ProblemKind.BROKER_FENCED: ProblemKind.BROKER_MISSING,
+    ProblemKind.TASK_FAILED: ProblemKind.CONNECTOR_FAILED,
+}
 """The kinds that count as the same cause as another kind.
 
 A broker that keeps crashing alternates between missing and fenced. Failed tasks have not recovered just because
 their connector failed.
 """
 _PARTITION_KINDS: Final[Mapping[str, PartitionClass]] = {
-    Kind.PARTITIONS_OFFLINE: PartitionClass.OFFLINE,
-    Kind.UNDER_MIN_ISR: PartitionClass.UNDER_MIN_ISR,
-    Kind.UNDER_REPLICATED: PartitionClass.UNDER_REPLICATED,
+    ProblemKind.PARTITIONS_OFFLINE: PartitionClass.OFFLINE,
+    ProblemKind.UNDER_MIN_ISR: PartitionClass.UNDER_MIN_ISR,
+    ProblemKind.UNDER_REPLICATED: PartitionClass.UNDER_REPLICATED,
 }
-_LISTED_LATE: Final = frozenset({Kind.GROUP_STUCK, Kind.OPEN_TRANSACTION, Kind.MOVE_STUCK, *_CONNECTOR_KINDS})
+_LISTED_LATE: Final = frozenset(
+    {ProblemKind.GROUP_STUCK, ProblemKind.OPEN_TRANSACTION, ProblemKind.MOVE_STUCK, *_CONNECTOR_KINDS}
+)
 _MARGIN_S: Final = 120.0
 _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
-    Kind.DISK_FULL: growth.LEAST_S + growth.STEP_S + _MARGIN_S,
-    Kind.MOVE_STUCK: copies.STUCK_S + _MARGIN_S,
-    Kind.THROTTLE_LEFT: _MARGIN_S,
-    Kind.INTERNAL_TOPIC_MISSING: _MARGIN_S,
-    Kind.CERTIFICATE_ENDS: _MARGIN_S,
+    ProblemKind.DISK_FULL: growth.MIN_HISTORY_S + growth.SAMPLE_INTERVAL_S + _MARGIN_S,
+    ProblemKind.MOVE_STUCK: copies.STALLED_AFTER_S + _MARGIN_S,
+    ProblemKind.THROTTLE_LEFT: _MARGIN_S,
+    ProblemKind.INTERNAL_TOPIC_MISSING: _MARGIN_S,
+    ProblemKind.CERTIFICATE_ENDS: _MARGIN_S,
 }
 """How long a watcher that has just started needs to detect each of these kinds again."""
 
 
-def sightings(picture: ClusterPicture, annotate: Annotate) -> Iterator[Sighting]:
+def problem_sightings(picture: ClusterState, annotate: Annotate) -> Iterator[Sighting]:
     """Yield a sighting for each problem that can raise an alert.
 
     Problems that another problem explains are included: they fire no alert, but they have not recovered either.
@@ -106,15 +116,15 @@ def sightings(picture: ClusterPicture, annotate: Annotate) -> Iterator[Sighting]
         if connector.group is not None
     }
     for problem in picture.problems.problems:
-        if problem.affects_health and problem.kind in HOLDS_S:
+        if problem.affects_health and problem.kind in PENDING_PERIODS_S:
             about, is_broker_down = problem.about, problem.kind in _BROKER_KINDS
             sink_group = sink_groups.get(about.connector or "")
             yield Sighting(
-                key_of(_SAME_CAUSE.get(problem.kind, problem.kind), about),
+                problem_key(_SAME_CAUSE.get(problem.kind, problem.kind), about),
                 problem.key,
                 str(problem.kind),
                 problem.severity,
-                HOLDS_S[problem.kind],
+                PENDING_PERIODS_S[problem.kind],
                 annotate(problem) if problem.counts else {},
                 about.group or about.topic if about.broker is None else str(about.broker),
                 problem.since,
@@ -122,17 +132,17 @@ def sightings(picture: ClusterPicture, annotate: Annotate) -> Iterator[Sighting]
                 is_explained=not problem.counts,
                 is_planned=is_broker_down and about.broker in leaving,
                 is_capped=about.group is not None or about.connector is not None,
-                related=() if sink_group is None else ((Kind.GROUP_STUCK, sink_group),),
+                related=() if sink_group is None else ((ProblemKind.GROUP_STUCK, sink_group),),
             )
 
 
-def blind(reason: str) -> Sighting:
+def blind_sighting(reason: str) -> Sighting:
     """Return the critical sighting for a cluster that cannot be monitored when no listed problem explains why."""
     annotations = {"summary": "ktui watch cannot reach the cluster", "description": reason}
-    return Sighting(BLIND, BLIND, BLIND, Severity.RED, BLIND_HOLD_S, annotations)
+    return Sighting(BLIND, BLIND, BLIND, Severity.RED, BLIND_PENDING_S, annotations)
 
 
-def partly_blind(picture: ClusterPicture) -> Iterator[Sighting]:
+def partly_blind_sightings(picture: ClusterState) -> Iterator[Sighting]:
     """Yield a sighting for each part of the cluster that cannot be checked completely."""
     unknown = set(picture.problems.not_known)
     if all(fault.reason.endswith(NOT_REPORTED) for fault in picture.snapshot.faults if fault.what == MIN_ISR):
@@ -141,18 +151,26 @@ def partly_blind(picture: ClusterPicture) -> Iterator[Sighting]:
         )  # An alert about a setting that the server does not have could never be resolved.
     for part, gaps in PARTS.items():
         if not unknown.isdisjoint(gaps):
-            is_explained = bool(picture.problems.of(Kind.CLUSTER_UNREACHABLE, *_EXPLAINS_GAP.get(part, ())))
+            is_explained = bool(
+                picture.problems.of(ProblemKind.CLUSTER_UNREACHABLE, *_EXPLAINS_GAP.get(part, ()))
+            )
             key = f"{BLIND}:{part}"
             annotations = {
                 "summary": f"ktui watch has incomplete data for {part}",
                 "description": _missing_data_reason(part, picture),
             }
             yield Sighting(
-                key, key, BLIND, Severity.AMBER, PARTLY_BLIND_HOLD_S, annotations, is_explained=is_explained
+                key,
+                key,
+                BLIND,
+                Severity.AMBER,
+                PARTLY_BLIND_PENDING_S,
+                annotations,
+                is_explained=is_explained,
             )
 
 
-def _missing_data_reason(part: str, state: ClusterPicture) -> str:
+def _missing_data_reason(part: str, state: ClusterState) -> str:
     """Return the first known reason why the data for a part (topics, groups or connectors) is incomplete."""
     groups, snapshot = state.groups, state.snapshot
     reasons: Mapping[str, list[str | None]] = {
@@ -160,7 +178,7 @@ def _missing_data_reason(part: str, state: ClusterPicture) -> str:
             *(
                 fault.reason
                 for fault in snapshot.faults
-                if fault.what.startswith("topic") or fault.what == HIDDEN[0]
+                if fault.what.startswith("topic") or fault.what == HIDDEN_TOPICS[0]
             ),
             *(f"{MIN_ISR} is unknown: {fault.reason}" for fault in snapshot.faults if fault.what == MIN_ISR),
         ],
@@ -170,11 +188,11 @@ def _missing_data_reason(part: str, state: ClusterPicture) -> str:
         ],
         "connectors": [state.connectors.reason],
     }
-    return next(filter(None, reasons[part]), NO_ANSWER_YET)
+    return next(filter(None, reasons[part]), NO_RESPONSE_YET)
 
 
-def is_seen_well(
-    kind: str, subject: str | None, picture: ClusterPicture, watched_s: float, hidden: Container[str] = ()
+def is_confirmed_recovered(
+    kind: str, subject: str | None, picture: ClusterState, watched_s: float, hidden: Container[str] = ()
 ) -> bool:
     """Return whether a problem that is no longer listed has really ended, rather than become unobservable.
 
@@ -193,11 +211,11 @@ def is_seen_well(
         )
     if kind in _CONNECTOR_KINDS:
         return "connectors" not in not_known
-    if kind == Kind.NO_CONTROLLER:
+    if kind == ProblemKind.NO_CONTROLLER:
         return snapshot.controller is not None
-    if kind == Kind.CONTROLLER_MISSING:
+    if kind == ProblemKind.CONTROLLER_MISSING:
         return snapshot.controller is not None and snapshot.quorum is not None
-    if kind == Kind.CLUSTER_UNREACHABLE:
+    if kind == ProblemKind.CLUSTER_UNREACHABLE:
         return True
     if kind in _PARTITION_KINDS and subject in hidden:
         return False
@@ -219,20 +237,22 @@ def _has_subject_recovered(kind: str, subject: str | None, snapshot: ClusterSnap
         if broker.state is not BrokerState.UP or directories is None:
             return False
         # A disk that fills up fails, and then reports no size.
-        return kind != Kind.DISK_FULL or not any(directory.error for directory in directories)
+        return kind != ProblemKind.DISK_FULL or not any(directory.error for directory in directories)
     return True
 
 
-def _may_have_class_or_worse(partition_class: PartitionClass, health: Health) -> bool:
+def _may_have_class_or_worse(partition_class: PartitionClass, health: PartitionHealth) -> bool:
     """Return whether any partition may be in the given class or a worse one.
 
     If min.insync.replicas is unknown, a short ISR may be below it.
     """
     is_unknown = partition_class is PartitionClass.UNDER_MIN_ISR and health.unjudged > 0
-    return is_unknown or any(map(health.of_class, SEVERITY[: SEVERITY.index(partition_class) + 1]))
+    return is_unknown or any(
+        map(health.of_class, CLASSES_WORST_FIRST[: CLASSES_WORST_FIRST.index(partition_class) + 1])
+    )
 
 
-def _has_group_recovered(name: str, groups: GroupsView, watched_s: float) -> bool:
+def _has_group_recovered(name: str, groups: GroupsSnapshot, watched_s: float) -> bool:
     """Return whether a group's data is fresh and complete enough to confirm that its problem has ended."""
     listed, detail = groups.by_name.get(name), groups.details.get(name)
     if listed is None:
@@ -245,4 +265,4 @@ def _has_group_recovered(name: str, groups: GroupsView, watched_s: float) -> boo
         # Its consumers are gone: it is not listed as stuck any more, but records wait unless its topics are gone too.
         return not detail.parts and not detail.is_partial and detail.reason is None
     is_read = not detail.is_partial and all(partition.end is not None for partition in detail.parts)
-    return is_read and watched_s >= UNKNOWN_PATIENCE_S + _MARGIN_S
+    return is_read and watched_s >= DEFAULT_STALL_TIMEOUT_S + _MARGIN_S

@@ -12,10 +12,10 @@ from functools import partial
 from math import inf
 from typing import Final
 
-from ktui.adapters.alerts.book import AlertBook, Entry, Receipt
+from ktui.adapters.alerts.book import AlertEntry, AlertTracker, Receipt
 from ktui.adapters.alerts.documents import fingerprint
 from ktui.adapters.alerts.model import Alert
-from ktui.adapters.alerts.receivers import AlertRefused, NotDelivered, Receiver
+from ktui.adapters.alerts.receivers import AlertDeliveryError, AlertRejectedError, Receiver
 from ktui.adapters.common import daemon_thread
 from ktui.aliases import method_aliases
 
@@ -23,25 +23,25 @@ REPEAT_S: Final = 60.0
 """The interval for resending all alerts, because a restarted Alertmanager has lost them."""
 REPEAT_RESOLVED_S: Final = 300.0
 """How long a resolution is resent, as the Alerts API expects: Alertmanager may restart before forwarding it."""
-FIRST_PAUSE_S: Final = 1.0
-LONGEST_PAUSE_S: Final = 30.0
-LONGEST_REFUSED_S: Final = 300.0
+INITIAL_BACKOFF_S: Final = 1.0
+MAX_BACKOFF_S: Final = 30.0
+MAX_REJECTED_BACKOFF_S: Final = 300.0
 """The longest backoff after a rejection, since the receiver may count failed authentication attempts."""
-MOST_REFUSED: Final = 3
+MAX_REJECTIONS_PER_ROUND: Final = 3
 """The limit of rejections per round. One rejected alert blocks no others, and a bad token is not tried for all."""
-LAST_S: Final = 3.0
+SHUTDOWN_WAIT_S: Final = 3.0
 """How long the watcher waits at shutdown for an alert in flight, which it would otherwise send again."""
 
 
 @method_aliases(owed="undelivered")
-class Courier:
+class AlertSender:
     """A task that delivers a tracker's alerts to one receiver, with retries and backoff.
 
     `keep` saves the tracker's receipts, and `say` writes a message to the watcher's log.
     """
 
     def __init__(
-        self, receiver: Receiver, book: AlertBook, keep: Callable[[], None], say: Callable[[str], None]
+        self, receiver: Receiver, book: AlertTracker, keep: Callable[[], None], say: Callable[[str], None]
     ) -> None:
         self.receiver = receiver
         self._tracker = book
@@ -54,7 +54,7 @@ class Courier:
         """The number of rejections of each undelivered alert, by fingerprint."""
 
     @property
-    def undelivered(self) -> list[Entry]:
+    def undelivered(self) -> list[AlertEntry]:
         """Return the entries whose current state this receiver has not accepted yet."""
         return [entry for entry in self._tracker.entries if entry.is_owed_to(self.receiver.id)]
 
@@ -64,24 +64,26 @@ class Courier:
 
     async def run(self) -> None:
         """Deliver alerts until cancelled, with exponential backoff after failures."""
-        backoff_s = FIRST_PAUSE_S
+        backoff_s = INITIAL_BACKOFF_S
         while True:
             self._woken.clear()
             try:
                 await self.deliver()
-            except NotDelivered as error:
+            except AlertDeliveryError as error:
                 self._log_status_change(str(error))
-                max_backoff_s = LONGEST_REFUSED_S if isinstance(error, AlertRefused) else LONGEST_PAUSE_S
+                max_backoff_s = (
+                    MAX_REJECTED_BACKOFF_S if isinstance(error, AlertRejectedError) else MAX_BACKOFF_S
+                )
                 wait_s, backoff_s = backoff_s, min(2 * backoff_s, max_backoff_s)
             else:
                 self._log_status_change(None)
-                wait_s, backoff_s = REPEAT_S, FIRST_PAUSE_S
+                wait_s, backoff_s = REPEAT_S, INITIAL_BACKOFF_S
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(wait_s):
                     await self._woken.wait()
 
     async def deliver(self) -> None:
-        """Run one round of delivery. Raises NotDelivered if it fails.
+        """Run one round of delivery. Raises AlertDeliveryError if it fails.
 
         An Alertmanager gets all current alerts in one request. Other receivers get each change separately.
         """
@@ -99,27 +101,27 @@ class Courier:
             self._all_sent_at = started_at
 
     async def _deliver_changes(self) -> None:
-        """Send each undelivered start and resolution separately. Raises NotDelivered afterwards if any failed.
+        """Send each undelivered start and resolution separately. Raises AlertDeliveryError afterwards if any failed.
 
         If an alert fired and resolved while the receiver was down, both are sent. Any failure may be specific
         to one alert, since a webhook may return 500 for it or hang on it.
         """
         # Counted separately, so that refused resolutions never use up the round before a firing alert.
-        refused_starts: dict[str, NotDelivered] = {}
-        refused_ends: dict[str, NotDelivered] = {}
+        refused_starts: dict[str, AlertDeliveryError] = {}
+        refused_ends: dict[str, AlertDeliveryError] = {}
         self._drop_superseded()  # the previous round may have been interrupted
         entries = self._least_refused_first()
         newest = {fingerprint(entry.alert): entry for entry in entries}
         for entry in entries:
             key = fingerprint(entry.alert)
-            if len(refused_starts) >= MOST_REFUSED or key in refused_starts:
+            if len(refused_starts) >= MAX_REJECTIONS_PER_ROUND or key in refused_starts:
                 continue
             if self.receiver.id not in entry.knows_start:
                 if error := await self._try_send(entry, replace(entry.alert, ends_at=None)):
                     refused_starts[key] = error
                     continue
                 refused_ends.pop(key, None)
-            may_try = len(refused_ends) < MOST_REFUSED or newest[key] is not entry
+            may_try = len(refused_ends) < MAX_REJECTIONS_PER_ROUND or newest[key] is not entry
             if (
                 entry.alert.ends_at is not None
                 and may_try
@@ -132,18 +134,18 @@ class Courier:
         if refused:
             raise next(iter(refused.values()))
 
-    async def _try_send(self, entry: Entry, alert: Alert) -> NotDelivered | None:
+    async def _try_send(self, entry: AlertEntry, alert: Alert) -> AlertDeliveryError | None:
         """Send one alert, and return the error, or None on success."""
         try:
             await self._send([(entry, alert)])
-        except NotDelivered as error:
+        except AlertDeliveryError as error:
             return error
         return None
 
     def _drop_superseded(self) -> None:
         """Give up on resolutions whose alert has fired again at this receiver: they would resolve the new alert."""
         fired_again: set[str] = set()
-        superseded: list[tuple[Entry, Alert]] = []
+        superseded: list[tuple[AlertEntry, Alert]] = []
         for entry in reversed(self._tracker.entries):
             key = fingerprint(entry.alert)
             if key in fired_again and entry.is_owed_to(self.receiver.id):
@@ -153,7 +155,7 @@ class Courier:
         if superseded:
             self._mark_delivered(superseded)
 
-    def _least_refused_first(self) -> list[Entry]:
+    def _least_refused_first(self) -> list[AlertEntry]:
         """Return the undelivered entries with the least often rejected first.
 
         Otherwise a few alerts that are always rejected would use up every round.
@@ -162,8 +164,8 @@ class Courier:
         self._refusals = Counter({key: self._refusals[key] for key in fingerprints.values()})
         return sorted(fingerprints, key=lambda entry: self._refusals[fingerprints[entry]])
 
-    async def _send(self, deliveries: Sequence[tuple[Entry, Alert]]) -> None:
-        """Send alerts on a background thread, and mark them as delivered on success. Raises NotDelivered."""
+    async def _send(self, deliveries: Sequence[tuple[AlertEntry, Alert]]) -> None:
+        """Send alerts on a background thread, and mark them as delivered on success. Raises AlertDeliveryError."""
         if not deliveries:
             return
         sending = daemon_thread.start(
@@ -173,13 +175,13 @@ class Courier:
             await asyncio.wait([sending])
         finally:
             if not sending.done():
-                await asyncio.wait([sending], timeout=LAST_S)
+                await asyncio.wait([sending], timeout=SHUTDOWN_WAIT_S)
             if sending.done() and sending.result() is None:
                 self._mark_delivered(deliveries)
         if isinstance(error := sending.result(), Exception):
-            raise error if isinstance(error, NotDelivered) else NotDelivered(type(error).__name__)
+            raise error if isinstance(error, AlertDeliveryError) else AlertDeliveryError(type(error).__name__)
 
-    def _mark_delivered(self, deliveries: Sequence[tuple[Entry, Alert]]) -> None:
+    def _mark_delivered(self, deliveries: Sequence[tuple[AlertEntry, Alert]]) -> None:
         """Record and save a receipt for each delivered alert."""
         for entry, alert in deliveries:
             is_resolved = alert.ends_at is not None

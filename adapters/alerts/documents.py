@@ -19,7 +19,7 @@ _UNRESOLVED_END: Final = "0001-01-01T00:00:00Z"
 """The end time that Alertmanager uses for an alert that is still firing."""
 
 
-def alertmanager_list(alerts: Iterable[Alert], now: float) -> list[Json]:
+def alertmanager_payload(alerts: Iterable[Alert], now: float) -> list[Json]:
     """Return the request body for `/api/v2/alerts`. If an alert resolved and fired again, only the latest is
     included.
     """

@@ -25,27 +25,27 @@ from typing import Final
 from urllib.parse import urlsplit
 
 from ktui import __version__
-from ktui.adapters.alerts.documents import alert_document, alertmanager_list, webhook_document
+from ktui.adapters.alerts.documents import alert_document, alertmanager_payload, webhook_document
 from ktui.adapters.alerts.model import Alert
 from ktui.adapters.common.errors import AdapterError, ConfigError
-from ktui.adapters.common.login_tries import LoginTries
+from ktui.adapters.common.login_tries import LoginBackoff
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.routes.web import NoRedirects, opener
-from ktui.adapters.routes.web_server import reason_of
+from ktui.adapters.routes.web import NoRedirects, create_opener
+from ktui.adapters.routes.web_server import describe_http_error
 
-ANSWER_S: Final = 10.0
-COMMAND_S: Final = 30.0
+RESPONSE_TIMEOUT_S: Final = 10.0
+COMMAND_TIMEOUT_S: Final = 30.0
 ALERTMANAGER_PATH: Final = "/api/v2/alerts"
 _STDERR: Final = 2
 """The file descriptor for a command's output. Standard output is reserved for alerts, which programs read."""
 
 
-class NotDelivered(AdapterError):
+class AlertDeliveryError(AdapterError):
     """Raised when an alert cannot be delivered, for example because the receiver is unreachable or does not respond."""
 
 
-class AlertRefused(NotDelivered):
+class AlertRejectedError(AlertDeliveryError):
     """Raised when the receiver responds but rejects the alert."""
 
 
@@ -62,7 +62,7 @@ class Receiver(ABC):
 
     @abstractmethod
     def send(self, alerts: Sequence[Alert]) -> None:
-        """Send alerts, and block until the receiver has accepted them. Raises NotDelivered."""
+        """Send alerts, and block until the receiver has accepted them. Raises AlertDeliveryError."""
 
 
 class WebReceiver(Receiver):
@@ -77,7 +77,7 @@ class WebReceiver(Receiver):
         if not (text.isascii() and text.isprintable()) or " " in text:
             raise ConfigError(f"{expected}, in ASCII and without spaces")
         self._credentials = parse_web_address(text, expected).login
-        self._tries = LoginTries()
+        self._tries = LoginBackoff()
         parts = urlsplit(text)
         host = parts.netloc.rpartition("@")[2]
         self._url = Secret(parts._replace(netloc=host, fragment="").geturl())
@@ -87,23 +87,23 @@ class WebReceiver(Receiver):
     def send(self, alerts: Sequence[Alert]) -> None:
         """Post all alerts to an Alertmanager in one request, or each alert to a webhook separately."""
         if self.wants_all:
-            self._post(alertmanager_list(alerts, time.time()))
+            self._post(alertmanager_payload(alerts, time.time()))
         for alert in () if self.wants_all else alerts:
             self._post(webhook_document(alert))
 
     def _post(self, document: object) -> None:
         """Post a JSON document.
 
-        Raises AlertRefused for an HTTP error below 500, and NotDelivered for other failures.
+        Raises AlertRejectedError for an HTTP error below 500, and AlertDeliveryError for other failures.
         """
         if self._tries.wait_s:
-            raise AlertRefused(_describe_status(HTTPStatus.UNAUTHORIZED))
+            raise AlertRejectedError(_describe_status(HTTPStatus.UNAUTHORIZED))
         headers = {"Content-Type": "application/json", "User-Agent": f"ktui/{__version__}"}
         if self._credentials is not None:
             headers["Authorization"] = f"Basic {self._credentials.reveal()}"
         request = urllib.request.Request(self._url.reveal(), json.dumps(document).encode(), headers)
         try:
-            opener(None, NoRedirects).open(request, timeout=ANSWER_S).close()
+            create_opener(None, NoRedirects).open(request, timeout=RESPONSE_TIMEOUT_S).close()
         except urllib.error.HTTPError as error:
             error.close()
             if error.code == HTTPStatus.UNAUTHORIZED and self._credentials is not None:
@@ -111,7 +111,9 @@ class WebReceiver(Receiver):
                 # notice.
                 self._tries.refusals = min(self._tries.refusals, 1)
                 self._tries.record_rejection()
-            raise (AlertRefused if error.code < 500 else NotDelivered)(_describe_status(error.code)) from None
+            raise (AlertRejectedError if error.code < 500 else AlertDeliveryError)(
+                _describe_status(error.code)
+            ) from None
         except (OSError, http.client.HTTPException, UnicodeError) as error:
             cause = error.reason if isinstance(error, urllib.error.URLError) else error
             if isinstance(cause, ssl.SSLCertVerificationError):
@@ -119,8 +121,8 @@ class WebReceiver(Receiver):
                     f"its certificate is not trusted ({cause.verify_message}); set SSL_CERT_FILE to its CA "
                     "certificate"
                 )
-                raise NotDelivered(message) from None
-            raise NotDelivered(reason_of(cause)) from None
+                raise AlertDeliveryError(message) from None
+            raise AlertDeliveryError(describe_http_error(cause)) from None
         self._tries.record_success()
 
 
@@ -155,20 +157,20 @@ class CommandReceiver(Receiver):
     def _run(self, line: bytes) -> None:
         """Run the command with `line` on standard input.
 
-        Raises NotDelivered if it cannot start or times out, and AlertRefused if it exits with an error.
+        Raises AlertDeliveryError if it cannot start or times out, and AlertRejectedError if it exits with an error.
         """
         try:
             process = subprocess.Popen(
                 self._argv, stdin=subprocess.PIPE, stdout=_STDERR, start_new_session=True
             )
         except OSError as error:
-            raise NotDelivered(f"it cannot be started: {reason_of(error)}") from None
+            raise AlertDeliveryError(f"it cannot be started: {describe_http_error(error)}") from None
         with process:
             try:
-                process.communicate(line, timeout=COMMAND_S)
+                process.communicate(line, timeout=COMMAND_TIMEOUT_S)
             except subprocess.TimeoutExpired:
                 with contextlib.suppress(OSError):
                     os.killpg(process.pid, signal.SIGKILL)
-                raise NotDelivered(f"it did not finish within {COMMAND_S:g} s") from None
+                raise AlertDeliveryError(f"it did not finish within {COMMAND_TIMEOUT_S:g} s") from None
         if process.returncode != 0:
-            raise AlertRefused(f"it exited with status {process.returncode}")
+            raise AlertRejectedError(f"it exited with status {process.returncode}")

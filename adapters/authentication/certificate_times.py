@@ -27,7 +27,7 @@ _TIME_FORMATS: Final = {0x17: "%y%m%d%H%M%SZ", 0x18: "%Y%m%d%H%M%SZ"}
 
 @method_aliases(sentence="describe")
 @frozen
-class Lifetime:
+class CertificateValidity:
     """The validity period of a certificate, with both bounds in seconds since the epoch."""
 
     begins: float
@@ -74,7 +74,7 @@ class Lifetime:
         return f"expires in {when}, on {day}"
 
 
-def lifetime_of(certificate: bytes) -> Lifetime | None:
+def parse_validity(certificate: bytes) -> CertificateValidity | None:
     """Return the validity period of a DER certificate, or None if it cannot be parsed.
 
     Certificate and TBSCertificate are sequences. Validity is the fourth field of TBSCertificate, or the fifth
@@ -93,10 +93,10 @@ def lifetime_of(certificate: bytes) -> Lifetime | None:
         ends, _ = _read_time(certificate, position)
     except (IndexError, ValueError, KeyError):
         return None
-    return Lifetime(begins, ends)
+    return CertificateValidity(begins, ends)
 
 
-def lifetime_of_identity(settings: TlsSettings) -> Lifetime | None:
+def client_certificate_validity(settings: TlsSettings) -> CertificateValidity | None:
     """Return the validity period of the first certificate in the client's chain, or None if it is missing or
     unreadable.
     """
@@ -104,7 +104,7 @@ def lifetime_of_identity(settings: TlsSettings) -> Lifetime | None:
         return None
     block = _PEM_BLOCK.search(settings.identity.reveal())
     try:
-        return lifetime_of(ssl.PEM_cert_to_DER_cert(block[0])) if block else None
+        return parse_validity(ssl.PEM_cert_to_DER_cert(block[0])) if block else None
     except ValueError:
         return None
 

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from importlib.util import find_spec
 from typing import Final
 
-from ktui.adapters.authentication.client_stores import tls_of
+from ktui.adapters.authentication.client_stores import parse_tls_settings
 from ktui.adapters.authentication.jaas import LoginModule, parse_jaas
 from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.authentication.security import (
@@ -50,7 +50,7 @@ _AWS_PACKAGE: Final = "aws_msk_iam_sasl_signer"
 _HANDLER: Final = "sasl.login.callback.handler.class"
 
 
-def login_of(properties: PropertyValues) -> PasswordLogin | OAuthLogin | AwsLogin | KerberosLogin:
+def parse_sasl_login(properties: PropertyValues) -> PasswordLogin | OAuthLogin | AwsLogin | KerberosLogin:
     """Build the SASL credentials from the `sasl.*` properties.
 
     Raises ConfigError if they are incomplete or unsupported. The message never quotes the value of a JAAS
@@ -194,7 +194,7 @@ def _parse_oauth_login(properties: PropertyValues, options: Mapping[str, str]) -
         encodes_header=properties.flag("sasl.oauthbearer.header.urlencode"),
         assertion=assertion,
         is_assertion_all=_simple_class_name(properties.text(_RETRIEVER)) == _JWT_BEARER_RETRIEVER,
-        tls=tls_of(PropertyValues(trust, properties.where(_JAAS))) if trust else None,
+        tls=parse_tls_settings(PropertyValues(trust, properties.where(_JAAS))) if trust else None,
     )
 
 

@@ -10,8 +10,8 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from ktui.adapters.authentication.client_login import login_of
-from ktui.adapters.authentication.client_stores import tls_of
+from ktui.adapters.authentication.client_login import parse_sasl_login
+from ktui.adapters.authentication.client_stores import parse_tls_settings
 from ktui.adapters.authentication.other_names import with_java_names
 from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.authentication.security import (
@@ -24,8 +24,8 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import (
     PropertyEntry,
     parse_properties,
-    read_both_ways,
     read_properties,
+    read_properties_variants,
 )
 
 
@@ -34,12 +34,14 @@ def read_security(path: str | Path) -> Security:
 
     Raises ConfigError with the file, line, key and reason. The message never contains a secret.
     """
-    entries, as_java = read_both_ways(path)
-    security = replace(security_from(_java_values(entries, str(path))), reread=partial(read_security, path))
+    entries, as_java = read_properties_variants(path)
+    security = replace(
+        security_from_properties(_java_values(entries, str(path))), reread=partial(read_security, path)
+    )
     if as_java is None or not isinstance(security.login, PasswordLogin):
         return security
     try:
-        other = login_of(_java_values(as_java, str(path)))
+        other = parse_sasl_login(_java_values(as_java, str(path)))
     except ConfigError:
         return security
     if other == security.login or not isinstance(other, PasswordLogin):
@@ -47,9 +49,9 @@ def read_security(path: str | Path) -> Security:
     return replace(security, login=replace(security.login, other=other))
 
 
-def security_of(text: str, what: str) -> Security:
+def parse_security(text: str, what: str) -> Security:
     """Parse TLS and SASL settings from properties text. `what` names the source in error messages."""
-    return security_from(_java_values(parse_properties(text, what), what))
+    return security_from_properties(_java_values(parse_properties(text, what), what))
 
 
 def _java_values(entries: Mapping[str, PropertyEntry], what: str) -> PropertyValues:
@@ -57,13 +59,15 @@ def _java_values(entries: Mapping[str, PropertyEntry], what: str) -> PropertyVal
     return PropertyValues(with_java_names(entries, what), what)
 
 
-def security_from(properties: PropertyValues) -> Security:
+def security_from_properties(properties: PropertyValues) -> Security:
     """Build the TLS and SASL settings from parsed properties. Raises ConfigError if they are invalid."""
     protocol = properties.one_of("security.protocol", SecurityProtocol, SecurityProtocol.PLAINTEXT)
     return Security(
         protocol=protocol,
-        login=login_of(properties) if protocol.has_sasl else None,
-        tls=tls_of(properties) if protocol.has_tls else TlsSettings(reread=partial(tls_of, properties)),
+        login=parse_sasl_login(properties) if protocol.has_sasl else None,
+        tls=parse_tls_settings(properties)
+        if protocol.has_tls
+        else TlsSettings(reread=partial(parse_tls_settings, properties)),
     )
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
-from ktui.adapters.authentication.key_stores import StorePurpose, checked_pem, normal_pem, read_pem_store
+from ktui.adapters.authentication.key_stores import StorePurpose, normalize_pem, read_pem_store, validate_pem
 from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.common.secret import Secret
@@ -15,7 +15,7 @@ _CHAIN: Final = "ssl.keystore.certificate.chain"
 _KEY: Final = "ssl.keystore.key"
 
 
-def tls_of(properties: PropertyValues) -> TlsSettings:
+def parse_tls_settings(properties: PropertyValues) -> TlsSettings:
     """Build the TLS settings from the `ssl.*` properties.
 
     Raises ConfigError if a property is invalid or a store cannot be read.
@@ -27,7 +27,7 @@ def tls_of(properties: PropertyValues) -> TlsSettings:
         key_password=Secret(password) if password else None,
         checks_host_name=_should_verify_host_name(properties),
         source=properties.what,
-        reread=partial(tls_of, properties),
+        reread=partial(parse_tls_settings, properties),
     )
 
 
@@ -45,7 +45,7 @@ def _load_trusted_certificates(properties: PropertyValues) -> str | None:
     """Return the inline CA certificates or the trust store as PEM, or None if neither is configured."""
     inline = properties.text("ssl.truststore.certificates")
     if inline is not None:
-        return checked_pem(inline, properties.where("ssl.truststore.certificates"), StorePurpose.TRUST)
+        return validate_pem(inline, properties.where("ssl.truststore.certificates"), StorePurpose.TRUST)
     return _read_store(properties, "ssl.truststore", StorePurpose.TRUST)
 
 
@@ -58,8 +58,8 @@ def _load_client_identity(properties: PropertyValues) -> Secret | None:
     if chain is None or key is None:
         missing, given = (_CHAIN, _KEY) if chain is None else (_KEY, _CHAIN)
         raise properties.error(missing, f"required when {given} is set")
-    key_pem = normal_pem(key, properties.where(_KEY))
-    return Secret(key_pem + checked_pem(chain, properties.where(_CHAIN), StorePurpose.TRUST))
+    key_pem = normalize_pem(key, properties.where(_KEY))
+    return Secret(key_pem + validate_pem(chain, properties.where(_CHAIN), StorePurpose.TRUST))
 
 
 def _read_store(properties: PropertyValues, prefix: str, role: StorePurpose) -> str | None:

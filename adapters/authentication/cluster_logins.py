@@ -12,11 +12,11 @@ from collections.abc import Awaitable, Callable
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectStep, LoginHeldBack, LoginRefused
-from ktui.adapters.common.login_tries import MOST_TRIES, Clock, LoginTries
+from ktui.adapters.common.errors import AuthenticationBackoffError, AuthenticationError, ConnectStep
+from ktui.adapters.common.login_tries import MAX_LOGIN_ATTEMPTS, Clock, LoginBackoff
 from ktui.aliases import method_aliases
 
-PATIENCE_S: Final = 2.0
+TURN_TIMEOUT_S: Final = 2.0
 """The longest time that a broker which hangs during authentication delays the others."""
 _UNPROVEN_BACKOFF_S: Final = 60.0
 """The extra backoff for a broker that rejects credentials which no broker has accepted yet. Another broker may
@@ -25,7 +25,7 @@ know the user.
 
 
 @method_aliases(forget="reset", tried="authenticate", wish="retry_now")
-class ClusterLogins:
+class ClusterLoginLimiter:
     """A limiter that decides which brokers may be sent the credentials, and when.
 
     Concurrent attempts ramp up from one to two to four, because attempts that start together would all be
@@ -46,12 +46,12 @@ class ClusterLogins:
 
     def reset(self) -> None:
         """Clear all backoffs and past results, because the credentials have changed."""
-        self._cluster_backoff = LoginTries(self._clock)
-        self._broker_backoffs: dict[Address, LoginTries] = {}
+        self._cluster_backoff = LoginBackoff(self._clock)
+        self._broker_backoffs: dict[Address, LoginBackoff] = {}
         self._refused_by: set[Address] = set()
         """The brokers that have rejected the credentials since the last success on any broker."""
         self._accepted_by: set[Address] = set()
-        self._refusals: dict[Address, LoginRefused] = {}
+        self._refusals: dict[Address, AuthenticationError] = {}
         """The last rejection from each broker, with the newest last."""
 
     @property
@@ -76,7 +76,7 @@ class ClusterLogins:
             backoff.retry_now()
 
     def check(self, address: Address) -> None:
-        """Raise LoginHeldBack if attempts on this broker are currently backed off.
+        """Raise AuthenticationBackoffError if attempts on this broker are currently backed off.
 
         The error repeats the broker's own rejection, or else that of another broker.
         """
@@ -84,22 +84,22 @@ class ClusterLogins:
             raise self._backoff_error(address)
 
     def check_all(self) -> None:
-        """Raise LoginHeldBack if the credentials may be wrong for every broker, so that no other broker is tried."""
+        """Raise AuthenticationBackoffError if the credentials may be wrong for every broker, so that no other broker is tried."""
         if self.is_in_doubt and not self._is_isolated_rejection:
             raise self._backoff_error()
 
-    def _backoff_error(self, address: Address | None = None) -> LoginHeldBack:
+    def _backoff_error(self, address: Address | None = None) -> AuthenticationBackoffError:
         """Build the error for a skipped attempt from this broker's last rejection, or else from the newest one."""
         broker_refusal = None if address is None else self._refusals.get(address)
         refusal = broker_refusal or list(self._refusals.values())[-1]
-        return LoginHeldBack(refusal.address, refusal.step, refusal.reason)
+        return AuthenticationBackoffError(refusal.address, refusal.step, refusal.reason)
 
     async def authenticate(
         self, address: Address, log_in: Callable[[], Awaitable[None]], *, may_be_wrong: Callable[[], bool]
     ) -> None:
         """Wait for a turn, then call `log_in` and record the result.
 
-        Propagates errors from `log_in`. Raises LoginHeldBack if the broker is backed off.
+        Propagates errors from `log_in`. Raises AuthenticationBackoffError if the broker is backed off.
         """
         self._pending += 1
         try:
@@ -121,10 +121,10 @@ class ClusterLogins:
         """
         while self._in_flight > self._accepted:
             try:
-                async with asyncio.timeout(PATIENCE_S):
+                async with asyncio.timeout(TURN_TIMEOUT_S):
                     await self._attempt_finished.wait()
             except TimeoutError:
-                if self._in_flight + self._cluster_backoff.refusals < MOST_TRIES:
+                if self._in_flight + self._cluster_backoff.refusals < MAX_LOGIN_ATTEMPTS:
                     return
 
     async def _attempt_login(
@@ -134,14 +134,14 @@ class ClusterLogins:
         self._in_flight += 1
         try:
             await log_in()
-        except LoginRefused as refusal:
+        except AuthenticationError as refusal:
             self._record_rejection(address, refusal)
             raise
         except asyncio.CancelledError:
             # Some directory services delay their response to a wrong password beyond any of our timeouts.
             if may_be_wrong() and not self._accepted_by:
                 reason = "authentication timed out"
-                self._record_rejection(address, LoginRefused(str(address), ConnectStep.SASL, reason))
+                self._record_rejection(address, AuthenticationError(str(address), ConnectStep.SASL, reason))
             raise
         finally:
             self._in_flight -= 1
@@ -150,14 +150,14 @@ class ClusterLogins:
         self._refused_by.clear()
         self._accepted_by.add(address)
 
-    def _record_rejection(self, address: Address, refusal: LoginRefused) -> None:
+    def _record_rejection(self, address: Address, refusal: AuthenticationError) -> None:
         """Record a broker's rejection, and extend its own backoff and the cluster-wide one."""
         self._accepted = 0
         self._refusals.pop(address, None)
         self._refusals[address] = refusal
         self._refused_by.add(address)
         self._cluster_backoff.record_rejection()
-        broker_backoff = self._broker_backoffs.setdefault(address, LoginTries(self._clock))
+        broker_backoff = self._broker_backoffs.setdefault(address, LoginBackoff(self._clock))
         broker_backoff.record_rejection(0.0 if self._accepted_by else _UNPROVEN_BACKOFF_S)
 
     @property
@@ -172,6 +172,6 @@ class ClusterLogins:
             return broker_backoff.wait_s
         if not self._is_isolated_rejection:
             return self._cluster_backoff.wait_s
-        if address in self._refused_by and self._cluster_backoff.refusals >= MOST_TRIES - 1:
+        if address in self._refused_by and self._cluster_backoff.refusals >= MAX_LOGIN_ATTEMPTS - 1:
             return math.inf  # Save the last attempt for another broker.
         return 0.0

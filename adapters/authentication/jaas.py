@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.text_files import quote_complaint
+from ktui.adapters.common.text_files import typographic_quote_message
 from ktui.frozen import frozen
 
 _FLAGS: Final = frozenset({"required", "requisite", "sufficient", "optional"})
@@ -77,7 +77,7 @@ def _tokenize(text: str) -> list[tuple[str, str]]:
         if kind in ("double", "single"):
             tokens.append(("text", _ESCAPE.sub(_unescape, match[kind])))
         elif kind is not None:
-            problem = quote_complaint(match[kind][0] + match[kind][-1])
+            problem = typographic_quote_message(match[kind][0] + match[kind][-1])
             if problem is not None:
                 raise ConfigError(problem)
             tokens.append((kind, match[kind]))

@@ -6,7 +6,7 @@ import re
 from collections.abc import Generator
 from typing import Any, Final
 
-from ktui.adapters.authentication.oauth import NoToken, TokenRefused
+from ktui.adapters.authentication.oauth import TokenError, TokenRejectedError
 from ktui.adapters.authentication.security import KerberosLogin
 from ktui.adapters.common import daemon_thread
 
@@ -17,7 +17,7 @@ _NO_PROTECTION: Final = b"\x01\x00\x00\x00"
 """The security layer choice: no integrity, no encryption and no buffer size. TLS provides the protection."""
 
 
-class KerberosSteps:
+class KerberosAuthenticator:
     """The client side of a SASL GSSAPI exchange. Each step runs on a thread, because it may contact the KDC."""
 
     def __init__(self, login: KerberosLogin, host: str) -> None:
@@ -27,16 +27,16 @@ class KerberosSteps:
     async def step(self, answer: bytes | None) -> tuple[bytes, bool] | None:
         """Process the broker's response, and return the next message and whether it expects a response.
 
-        Returns None when the exchange is complete. Raises NoToken if no ticket can be obtained.
+        Returns None when the exchange is complete. Raises TokenError if no ticket can be obtained.
         """
         outcome = await daemon_thread.start(lambda: self._advance(answer), "Kerberos")
         if isinstance(outcome, Exception):
             cause = _CAUSE.search(str(outcome))
             reason = f"cannot get a Kerberos ticket: {cause['cause'] if cause else outcome}"
             raise (
-                TokenRefused(reason)
+                TokenRejectedError(reason)
                 if self._has_keytab and _KEYTAB_REJECTED.search(reason)
-                else NoToken(reason)
+                else TokenError(reason)
             )
         return outcome
 

@@ -12,9 +12,9 @@ from enum import Enum, auto
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.authentication.certificate_times import lifetime_of
+from ktui.adapters.authentication.certificate_times import parse_validity
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.text_files import is_utf_16, read_data, text_of
+from ktui.adapters.common.text_files import decode_text_file, is_utf_16, read_bytes
 
 _MAX_STORE_BYTES: Final = 16 << 20
 _PEM_BLOCK: Final = re.compile(r"-{5}BEGIN ([A-Z0-9 ]+)-{5}(.*?)-{5}END \1-{5}", re.DOTALL)
@@ -47,22 +47,22 @@ def read_pem_store(path: str, what: str, role: StorePurpose, *, given_type: str 
     Raises ConfigError, with conversion instructions if the format is unsupported.
     """
     try:
-        data = read_data(path, largest=_MAX_STORE_BYTES)
+        data = read_bytes(path, largest=_MAX_STORE_BYTES)
         is_text = b"-----BEGIN " in data or is_utf_16(data)
-        text = text_of(data, path, otherwise="latin-1") if is_text else ""
+        text = decode_text_file(data, path, otherwise="latin-1") if is_text else ""
     except ConfigError as error:
         raise ConfigError(f"{what}: {error}") from None
     if text:
-        return checked_pem(text, what, role, path=path)
-    kind = kind_of(data, given_type)
+        return validate_pem(text, what, role, path=path)
+    kind = detect_store_kind(data, given_type)
     if kind is StoreKind.CERTIFICATE and role is StorePurpose.TRUST:
         return ssl.DER_cert_to_PEM_cert(data)
     raise ConfigError(
-        f"{what}: {path} {advice_for(kind, path, given_type, has_key=role is StorePurpose.IDENTITY)}"
+        f"{what}: {path} {conversion_advice(kind, path, given_type, has_key=role is StorePurpose.IDENTITY)}"
     )
 
 
-def checked_pem(text: str, what: str, role: StorePurpose, *, path: str = "FILE") -> str:
+def validate_pem(text: str, what: str, role: StorePurpose, *, path: str = "FILE") -> str:
     """Check that PEM text has the certificate and key that its role requires, and return it normalized.
 
     Raises ConfigError that says what is missing.
@@ -76,7 +76,7 @@ def checked_pem(text: str, what: str, role: StorePurpose, *, path: str = "FILE")
             raise ConfigError(
                 f"{what}: BEGIN {label} blocks are not supported; convert the file ({instructions})"
             )
-    normalized = normal_pem(text, what)
+    normalized = normalize_pem(text, what)
     has_certificate = not _CERTIFICATE_LABELS.isdisjoint(labels)
     has_key = any(label.endswith("PRIVATE KEY") for label in labels)
     if not has_certificate:
@@ -91,7 +91,7 @@ def _shell_quote(path: str) -> str:
     return shlex.quote(str(Path(path).expanduser()))
 
 
-def normal_pem(text: str, what: str) -> str:
+def normalize_pem(text: str, what: str) -> str:
     """Return the text's PEM blocks with the line breaks that OpenSSL requires.
 
     Properties files often have a block on one line. Raises ConfigError if there is no block.
@@ -129,7 +129,7 @@ class StoreKind(Enum):
     OTHER = auto()
 
 
-def kind_of(data: bytes, given_type: str | None) -> StoreKind:
+def detect_store_kind(data: bytes, given_type: str | None) -> StoreKind:
     """Detect the format of a non-PEM store from its bytes. `given_type` is used only if they are inconclusive."""
     if not data.strip():
         return StoreKind.EMPTY
@@ -143,7 +143,7 @@ def kind_of(data: bytes, given_type: str | None) -> StoreKind:
 
 def _detect_der_kind(data: bytes) -> StoreKind:
     """Classify DER data by the start of its outermost sequence (RFC 7292, 5958 and 2315)."""
-    if lifetime_of(data) is not None:
+    if parse_validity(data) is not None:
         return StoreKind.CERTIFICATE
     content = data[2 + (data[1] & 0x7F) :]
     if content.startswith((b"\x02\x01\x00", b"\x02\x01\x01")):
@@ -151,7 +151,7 @@ def _detect_der_kind(data: bytes) -> StoreKind:
     return StoreKind.PKCS7 if content.startswith(_SIGNED_DATA) else StoreKind.PKCS12
 
 
-def advice_for(kind: StoreKind, path: str, given_type: str | None, *, has_key: bool) -> str:
+def conversion_advice(kind: StoreKind, path: str, given_type: str | None, *, has_key: bool) -> str:
     """Return the text that follows a store's file name in an error: what the file is and how to convert it.
 
     `has_key` means that the store must supply a private key.

@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Protocol, TypeVar
 
 from ktui.adapters.authentication.security import PasswordLogin, Security
-from ktui.adapters.common.errors import LoginHeldBack, LoginRefused
+from ktui.adapters.common.errors import AuthenticationBackoffError, AuthenticationError
 from ktui.aliases import method_aliases
 
 T = TypeVar("T")
@@ -25,7 +25,7 @@ class HasSecurity(Protocol):
 
 
 @method_aliases(accepted="authenticate")
-class LoginReadings:
+class LoginEncodingResolver:
     """A resolver that finds which of two decodings of the credentials is right.
 
     It costs at most one extra failed attempt, because accounts are locked after a few. Connections authenticate
@@ -41,7 +41,7 @@ class LoginReadings:
     async def authenticate(self, attempt: Callable[[], Awaitable[T]]) -> T:
         """Run `attempt`, switching to the other decoding of the credentials if it is rejected, and return its result.
 
-        Propagates errors from `attempt`. Raises LoginRefused if no decoding is accepted.
+        Propagates errors from `attempt`. Raises AuthenticationError if no decoding is accepted.
         """
         if self._ambiguous_login() is None:
             return await attempt()
@@ -49,9 +49,9 @@ class LoginReadings:
             while (login := self._ambiguous_login()) is not None:
                 try:
                     result = await attempt()
-                except LoginHeldBack:
+                except AuthenticationBackoffError:
                     raise
-                except LoginRefused:
+                except AuthenticationError:
                     if self._ambiguous_login() is not login:  # The credentials were reloaded in the meantime.
                         raise
                     self._use_login(login.swap_encodings())

@@ -12,13 +12,13 @@ from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.login_tries import Clock
 from ktui.aliases import method_aliases
 
-LOOK_S: Final = 5.0
+RELOAD_INTERVAL_S: Final = 5.0
 """The minimum time between two reloads."""
 log = logging.getLogger(__name__)
 
 
 @method_aliases(renewed="reload", wish="retry_now")
-class LoginRereading:
+class CredentialReloader:
     """A rate-limited reloader of credentials. Concurrent callers share one reload."""
 
     def __init__(self, clock: Clock) -> None:
@@ -41,7 +41,7 @@ class LoginRereading:
             if before.reread is None or not (self._is_requested or self._is_due(before)):
                 return None
             self._is_requested = False
-            self._next_at = self._clock() + LOOK_S
+            self._next_at = self._clock() + RELOAD_INTERVAL_S
             self._pending_reload = daemon_thread.start(before.reread, "reload the credentials")
         reload = self._pending_reload
         reloaded = await asyncio.shield(reload)

@@ -10,7 +10,7 @@ import re
 import time
 from typing import Final
 
-from ktui.adapters.authentication.oauth import FetchedToken, NoToken
+from ktui.adapters.authentication.oauth import FetchedToken, TokenError
 from ktui.adapters.authentication.security import AwsLogin
 from ktui.adapters.common.secret import Secret
 
@@ -18,14 +18,14 @@ _REGION: Final = re.compile(r"\.kafka(?:-serverless)?\.([a-z0-9-]+)\.amazonaws\.
 _REGION_VARIABLES: Final = ("AWS_REGION", "AWS_DEFAULT_REGION")
 
 
-def signed(login: AwsLogin, host: str) -> FetchedToken:
+def generate_msk_token(login: AwsLogin, host: str) -> FetchedToken:
     """Generate an IAM token for the broker's region, and return it with its lifetime in seconds.
 
-    Raises NoToken if there is no region or no credentials. Errors from AWS's libraries propagate.
+    Raises TokenError if there is no region or no credentials. Errors from AWS's libraries propagate.
     """
     from aws_msk_iam_sasl_signer import MSKAuthTokenProvider
 
-    region = region_of(host)
+    region = aws_region(host)
     try:
         if login.role:
             session = login.session or "ktui"
@@ -36,19 +36,19 @@ def signed(login: AwsLogin, host: str) -> FetchedToken:
             generated = MSKAuthTokenProvider.generate_auth_token(region)
     except (AttributeError, ValueError):
         # The signer raises these when it finds no credentials.
-        raise NoToken(
+        raise TokenError(
             "cannot get a token from AWS: no credentials found in the standard AWS locations"
         ) from None
     token, expires_at_ms = generated
     return Secret(token), expires_at_ms / 1000 - time.time()
 
 
-def region_of(host: str) -> str:
-    """Return the AWS region from an MSK host name, or else from the environment. Raises NoToken if neither has one."""
+def aws_region(host: str) -> str:
+    """Return the AWS region from an MSK host name, or else from the environment. Raises TokenError if neither has one."""
     match = _REGION.search(host)
     region = match[1] if match else next(filter(None, map(os.environ.get, _REGION_VARIABLES)), None)
     if region is None:
-        raise NoToken(
+        raise TokenError(
             f"cannot get a token from AWS: the host name {host} does not include a region; set AWS_REGION"
         )
     return region

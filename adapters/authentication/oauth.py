@@ -11,15 +11,15 @@ FetchedToken = tuple[Secret, float]
 """A token and its lifetime in seconds."""
 
 
-class NoToken(Exception):
+class TokenError(Exception):
     """Raised when a token or Kerberos ticket cannot be obtained. The message names the source and the reason."""
 
 
-class TokenRefused(NoToken):
+class TokenRejectedError(TokenError):
     """Raised when the issuer of tokens rejects the client's credentials."""
 
 
-class OAuthSteps:
+class OAuthAuthenticator:
     """A wrapper for aiokafka's OAUTHBEARER exchange that handles rejected tokens.
 
     aiokafka ignores the error in the first response (RFC 7628, 3.2.3), so it treats a rejected token as
@@ -38,6 +38,6 @@ class OAuthSteps:
         return await self._step(answer)
 
 
-def endpoint_of(login: OAuthLogin) -> str:
+def redacted_token_url(login: OAuthLogin) -> str:
     """Return the token URL without its query string, which may contain secrets."""
     return login.token_url.split("?", 1)[0]

@@ -7,10 +7,10 @@ from collections.abc import Callable, Mapping
 from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.java_properties import PropertyEntry, plain_key, trimmed
+from ktui.adapters.common.java_properties import PropertyEntry, java_trim, normalize_key
 from ktui.adapters.common.text_files import read_text
 
-RENAMED: Final = {
+JAVA_NAMES: Final = {
     "sasl.mechanisms": "sasl.mechanism",
     "ssl.ca.location": "ssl.truststore.location",
     "ssl.ca.pem": "ssl.truststore.certificates",
@@ -20,7 +20,7 @@ RENAMED: Final = {
     "sasl.oauthbearer.client.secret": "sasl.oauthbearer.client.credentials.client.secret",
 }
 """The Java name of each librdkafka property that differs only in name."""
-FILES: Final = {
+FILE_PROPERTIES: Final = {
     "ssl.certificate.location": "ssl.keystore.certificate.chain",
     "ssl.key.location": "ssl.keystore.key",
 }
@@ -44,7 +44,8 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
     would silently disable encryption.
     """
     normalized = {
-        plain_key(key): PropertyEntry(trimmed(entry.value), entry.line) for key, entry in entries.items()
+        normalize_key(key): PropertyEntry(java_trim(entry.value), entry.line)
+        for key, entry in entries.items()
     }
 
     def bad(key: str, reason: str) -> ConfigError:
@@ -65,23 +66,23 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
         )
     java = dict(normalized)
     for name, entry in normalized.items():
-        if name in FILES:
+        if name in FILE_PROPERTIES:
             try:
                 entry = PropertyEntry(read_text(entry.value, otherwise="latin-1"), entry.line)
             except ConfigError as error:
                 raise bad(name, str(error)) from None
-        if (java_name := RENAMED.get(name) or FILES.get(name)) is not None:
+        if (java_name := JAVA_NAMES.get(name) or FILE_PROPERTIES.get(name)) is not None:
             del java[name]
             java.setdefault(java_name, entry)
     if _CA_LOCATION in normalized:
         java.setdefault("ssl.truststore.type", PropertyEntry("PEM", normalized[_CA_LOCATION].line))
     if HOST_CHECK in java and java[HOST_CHECK].value.lower() == "none":
         java[HOST_CHECK] = PropertyEntry("", java[HOST_CHECK].line)
-    join_login(java, bad)
+    merge_sasl_credentials(java, bad)
     return java
 
 
-def join_login(entries: dict[str, PropertyEntry], bad: Callable[[str, str], ConfigError]) -> None:
+def merge_sasl_credentials(entries: dict[str, PropertyEntry], bad: Callable[[str, str], ConfigError]) -> None:
     """Replace librdkafka's `sasl.username` and `sasl.password` in `entries` with an equivalent `sasl.jaas.config`.
 
     `bad` builds the error to raise if only one of the two is set.

@@ -7,7 +7,7 @@ from enum import StrEnum
 from typing import TypeVar
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.java_properties import PropertyEntry, plain_key, plain_value, trimmed
+from ktui.adapters.common.java_properties import PropertyEntry, java_trim, normalize_key, normalize_value
 from ktui.aliases import method_aliases
 
 E = TypeVar("E", bound=StrEnum)
@@ -18,7 +18,7 @@ class PropertyValues:
     """The entries of one properties file, with typed accessors. `what` names the file in errors."""
 
     def __init__(self, entries: Mapping[str, PropertyEntry], what: str) -> None:
-        self._entries = {plain_key(key): entry for key, entry in entries.items()}
+        self._entries = {normalize_key(key): entry for key, entry in entries.items()}
         self.what = what
 
     def text(self, key: str) -> str | None:
@@ -27,16 +27,16 @@ class PropertyValues:
         Raises ConfigError if the value uses a config provider.
         """
         entry = self._entries.get(key)
-        if entry is None or not trimmed(entry.value):
+        if entry is None or not java_trim(entry.value):
             return None
         if "${" in entry.value and "config.providers" in self._entries:
             raise self.error(key, "config providers (${…}) are not supported; use the literal value")
-        return plain_value(entry, self.where(key))
+        return normalize_value(entry, self.where(key))
 
     def is_empty(self, key: str) -> bool:
         """Return whether the key is present with an empty value."""
         entry = self._entries.get(key)
-        return entry is not None and not trimmed(entry.value)
+        return entry is not None and not java_trim(entry.value)
 
     def flag(self, key: str) -> bool:
         """Return a boolean property, which defaults to false. Raises ConfigError for any other value."""

@@ -8,7 +8,7 @@ from enum import StrEnum
 from typing import Final
 
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.routes.route import Route
+from ktui.adapters.routes.route import Tunnel
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -128,7 +128,7 @@ class Security:
     protocol: SecurityProtocol = SecurityProtocol.PLAINTEXT
     login: PasswordLogin | OAuthLogin | AwsLogin | KerberosLogin | None = None
     tls: TlsSettings = field(default=TlsSettings())
-    via: Route | None = None
+    via: Tunnel | None = None
     """The tunnel for addresses that cannot be reached directly."""
     places: Mapping[str, tuple[str, int | None]] = field(default_factory=dict, hash=False)
     """Overrides for advertised broker addresses, keyed by HOST or HOST:PORT. A port of None keeps the

@@ -15,7 +15,7 @@ from ktui.adapters.common.secret import Secret
 _DESCRIPTORS = Path("/proc/self/fd")
 
 
-def context_of(settings: TlsSettings) -> ssl.SSLContext:
+def create_ssl_context(settings: TlsSettings) -> ssl.SSLContext:
     """Create a client SSL context. Raises ConfigError if a certificate or key cannot be used.
 
     This avoids `ssl.create_default_context`, which since Python 3.13 rejects many private CAs that Java
@@ -37,7 +37,7 @@ def context_of(settings: TlsSettings) -> ssl.SSLContext:
     return context
 
 
-def web_context_of(settings: TlsSettings | None) -> ssl.SSLContext | None:
+def create_https_context(settings: TlsSettings | None) -> ssl.SSLContext | None:
     """Create an SSL context that trusts both the cluster's CAs and the system's, for HTTPS services next to a
     cluster.
 
@@ -45,7 +45,7 @@ def web_context_of(settings: TlsSettings | None) -> ssl.SSLContext | None:
     """
     if settings is None:
         return None
-    context = context_of(settings)
+    context = create_ssl_context(settings)
     context.load_default_certs()
     return context
 

@@ -14,14 +14,19 @@ import urllib.request
 from collections.abc import Callable
 from typing import Final
 
-from ktui.adapters.authentication.oauth import FetchedToken, NoToken, TokenRefused, endpoint_of
+from ktui.adapters.authentication.oauth import (
+    FetchedToken,
+    TokenError,
+    TokenRejectedError,
+    redacted_token_url,
+)
 from ktui.adapters.authentication.security import OAuthLogin, TlsSettings
-from ktui.adapters.authentication.tls import web_context_of
+from ktui.adapters.authentication.tls import create_https_context
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
-from ktui.adapters.routes.route import Route
-from ktui.adapters.routes.web import NoRedirects, opener
+from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.routes.web import NoRedirects, create_opener
 
 _TIMEOUT_S: Final = 10.0
 _MAX_RESPONSE_BYTES: Final = 1 << 20
@@ -31,28 +36,28 @@ _REJECTION_STATUSES: Final = frozenset({400, 401, 403})
 """The HTTP statuses that mean the client ID or secret was rejected (RFC 6749, 5.2)."""
 
 
-def granted(
-    login: OAuthLogin, via: Route | None = None, trust: Callable[[], TlsSettings] | None = None
+def fetch_oauth_token(
+    login: OAuthLogin, via: Tunnel | None = None, trust: Callable[[], TlsSettings] | None = None
 ) -> FetchedToken:
     """Fetch a token from the endpoint or file, and return it with its lifetime in seconds.
 
-    `trust` returns the CAs to trust for HTTPS in addition to the system's. Raises NoToken if no token can be
+    `trust` returns the CAs to trust for HTTPS in addition to the system's. Raises TokenError if no token can be
     obtained, and ConfigError if the settings are unusable.
     """
-    endpoint = endpoint_of(login)
+    endpoint = redacted_token_url(login)
     url = urllib.parse.urlsplit(login.token_url)
     if url.scheme == "file":
         try:
             text = read_text(urllib.request.url2pathname(url.path), largest=_MAX_RESPONSE_BYTES)
         except ConfigError as error:
-            raise NoToken(f"cannot get a token from {endpoint}: {error}") from None
+            raise TokenError(f"cannot get a token from {endpoint}: {error}") from None
         return Secret(text.strip()), 0.0
-    tls = web_context_of(trust()) if trust is not None and url.scheme == "https" else None
-    body = _send_request(_build_request(login), endpoint, opener(via, NoRedirects, tls=tls))
+    tls = create_https_context(trust()) if trust is not None and url.scheme == "https" else None
+    body = _send_request(_build_request(login), endpoint, create_opener(via, NoRedirects, tls=tls))
     # Java also accepts `id_token`.
     token, lifetime = body.get("access_token") or body.get("id_token"), body.get("expires_in", 0)
     if not isinstance(token, str) or not token:
-        raise NoToken(f"cannot get a token from {endpoint}: the response has no access_token")
+        raise TokenError(f"cannot get a token from {endpoint}: the response has no access_token")
     return Secret(token), _parse_lifetime(lifetime)
 
 
@@ -93,7 +98,7 @@ def _basic_credentials(login: OAuthLogin) -> str:
 def _send_request(
     request: urllib.request.Request, endpoint: str, url_opener: urllib.request.OpenerDirector
 ) -> dict[str, object]:
-    """Send a token request and return the JSON object in the response. Raises NoToken on any failure."""
+    """Send a token request and return the JSON object in the response. Raises TokenError on any failure."""
     try:
         with url_opener.open(request, timeout=_TIMEOUT_S) as response:
             body = json.loads(response.read(_MAX_RESPONSE_BYTES))
@@ -101,16 +106,16 @@ def _send_request(
         error.close()
         message = f"cannot get a token from {endpoint}: HTTP {error.code} {error.reason}"
         if error.code in _REDIRECT_STATUSES:
-            raise NoToken(
+            raise TokenError(
                 f"{message}; ktui does not follow redirects, which could expose the client secret"
             ) from None
-        raise (TokenRefused if error.code in _REJECTION_STATUSES else NoToken)(message) from None
+        raise (TokenRejectedError if error.code in _REJECTION_STATUSES else TokenError)(message) from None
     except urllib.error.URLError as error:
-        raise NoToken(f"cannot get a token from {endpoint}: {error.reason}") from None
+        raise TokenError(f"cannot get a token from {endpoint}: {error.reason}") from None
     except (OSError, http.client.HTTPException) as error:
-        raise NoToken(f"cannot get a token from {endpoint}: {error}") from None
+        raise TokenError(f"cannot get a token from {endpoint}: {error}") from None
     except ValueError:
-        raise NoToken(f"cannot get a token from {endpoint}: the response is not JSON") from None
+        raise TokenError(f"cannot get a token from {endpoint}: the response is not JSON") from None
     if not isinstance(body, dict):
-        raise NoToken(f"cannot get a token from {endpoint}: the response is not a JSON object")
+        raise TokenError(f"cannot get a token from {endpoint}: the response is not a JSON object")
     return body

@@ -8,20 +8,20 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
-from ktui.adapters.authentication.msk_iam import signed
-from ktui.adapters.authentication.oauth import FetchedToken, NoToken, endpoint_of
+from ktui.adapters.authentication.msk_iam import generate_msk_token
+from ktui.adapters.authentication.oauth import FetchedToken, TokenError, redacted_token_url
 from ktui.adapters.authentication.security import AwsLogin, OAuthLogin, Security, TlsSettings
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.routes.route import Route
+from ktui.adapters.routes.route import Tunnel
 from ktui.aliases import method_aliases
 
 _CACHED_FRACTION: Final = 0.8
-FAILURE_HOLDS_S: Final = 10.0
+FAILURE_CACHE_S: Final = 10.0
 """The time for which all connections share a failed fetch. The failure may arrive when no caller is waiting."""
 
 
-def tokens_of(security: Security) -> TokenSource | None:
+def create_token_source(security: Security) -> TokenSource | None:
     """Create a token source for the settings, or return None if their mechanism uses no tokens."""
     login = security.login
     if not isinstance(login, OAuthLogin | AwsLogin):
@@ -48,7 +48,7 @@ class TokenSource:
     def __init__(
         self,
         login: OAuthLogin | AwsLogin,
-        via: Route | None = None,
+        via: Tunnel | None = None,
         trust: Callable[[], TlsSettings] | None = None,
     ) -> None:
         self._login = login
@@ -59,19 +59,19 @@ class TokenSource:
         """The deadline on both clocks. The monotonic clock stops while a laptop sleeps, and the wall clock can
         be changed.
         """
-        self._failure: NoToken | None = None
+        self._failure: TokenError | None = None
         self._failed_at = 0.0
         self._pending_fetch: asyncio.Future[FetchedToken | Exception] | None = None
 
     async def token(self, host: str) -> Secret:
         """Return a valid token for this broker and the rest of its cluster, fetching one if needed.
 
-        Raises NoToken if the fetch fails.
+        Raises TokenError if the fetch fails.
         """
         if self._token is not None and self._is_fresh:
             return self._token
         if self._pending_fetch is None:
-            if self._failure is not None and time.monotonic() < self._failed_at + FAILURE_HOLDS_S:
+            if self._failure is not None and time.monotonic() < self._failed_at + FAILURE_CACHE_S:
                 raise self._failure.with_traceback(None) from None
             self._pending_fetch = daemon_thread.start(lambda: self._fetch(host), "fetch a token")
             self._pending_fetch.add_done_callback(self._cache_result)
@@ -104,10 +104,12 @@ class TokenSource:
         monotonic_deadline, wall_deadline = self._valid_until
         return time.monotonic() <= monotonic_deadline and time.time() <= wall_deadline
 
-    def _as_token_error(self, error: Exception) -> NoToken:
-        """Wrap any other exception in a NoToken that names the source of the tokens."""
+    def _as_token_error(self, error: Exception) -> TokenError:
+        """Wrap any other exception in a TokenError that names the source of the tokens."""
         return (
-            error if isinstance(error, NoToken) else NoToken(f"cannot get a token from {self.where}: {error}")
+            error
+            if isinstance(error, TokenError)
+            else TokenError(f"cannot get a token from {self.where}: {error}")
         )
 
     @property
@@ -118,12 +120,14 @@ class TokenSource:
     @property
     def where(self) -> str:
         """Return the source of the tokens for use in messages: the endpoint's URL, or "AWS"."""
-        return endpoint_of(self._login) if isinstance(self._login, OAuthLogin) else "AWS"
+        return redacted_token_url(self._login) if isinstance(self._login, OAuthLogin) else "AWS"
 
     def _fetch(self, host: str) -> FetchedToken:
         """Fetch a new token from the OAuth endpoint or from AWS. This blocks."""
         if isinstance(self._login, OAuthLogin):
-            from ktui.adapters.authentication.token_endpoint import granted  # This loads the HTTP stack.
+            from ktui.adapters.authentication.token_endpoint import (
+                fetch_oauth_token,  # This loads the HTTP stack.
+            )
 
-            return granted(self._login, self._via, self._endpoint_tls_settings)
-        return signed(self._login, host)
+            return fetch_oauth_token(self._login, self._via, self._endpoint_tls_settings)
+        return generate_msk_token(self._login, host)

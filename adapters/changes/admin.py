@@ -21,7 +21,7 @@ from ktui.frozen import frozen
 
 
 @frozen
-class Identity:
+class ClusterInfo:
     """The ID, mode and active brokers of the cluster that is currently responding."""
 
     cluster_id: str | None
@@ -35,7 +35,7 @@ class Identity:
 
 
 @frozen
-class Defaults:
+class TopicDefaults:
     """The broker configs that apply to creating and deleting topics. A field is None if it could not be read."""
 
     partitions: int | None = None
@@ -77,7 +77,7 @@ class AdminClient(Protocol):
     def client(self) -> KafkaClient:
         """Return the client that operations use for their own requests."""
 
-    async def identity(self) -> Identity:
+    async def identity(self) -> ClusterInfo:
         """Fetch the cluster's current ID, mode and active brokers. The result is never cached."""
 
     async def authorized_operations(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
@@ -101,7 +101,7 @@ class AdminClient(Protocol):
     async def overrides(self, name: str) -> Mapping[str, str] | None:
         """Return the configs set on the topic itself, or None if the principal may not read them."""
 
-    async def defaults(self) -> Defaults:
+    async def defaults(self) -> TopicDefaults:
         """Read the defaults for new topics from one broker."""
 
     async def bytes_on_disk(self, topic: TopicDescription) -> int | None:

@@ -20,9 +20,9 @@ from uuid import uuid4
 
 import platformdirs
 
-from ktui.adapters.changes.change import Subject
+from ktui.adapters.changes.change import ChangeSubject
 from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.common.errors import GuardRefused
+from ktui.adapters.common.errors import GuardError
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -40,12 +40,12 @@ def default_audit_path() -> Path:
 
 
 @frozen
-class Intent:
+class AuditIntent:
     """The description of a change that is written to the audit log before the change is sent."""
 
     operation: str
     """The operation's name in the registry, such as "create-topic"."""
-    subject: Subject
+    subject: ChangeSubject
     parameters: Mapping[str, object]
     cluster_id: str | None
     cluster_name: str | None = None
@@ -57,27 +57,27 @@ class Intent:
 
 
 @method_aliases(intent="write_intent", refused="write_refusal", result="write_result")
-class Audit:
+class AuditLog:
     """A writer that appends to the audit log. Its methods block until the line is on disk."""
 
     def __init__(self, path: Path, *, now: Callable[[], datetime] | None = None) -> None:
         self.path = path
         self._now = now or (lambda: datetime.now(UTC))
 
-    def write_intent(self, intent: Intent) -> None:
+    def write_intent(self, intent: AuditIntent) -> None:
         """Log a change that is about to be sent.
 
-        Raises `GuardRefused` if the line cannot be written, in which case the change must not be made.
+        Raises `GuardError` if the line cannot be written, in which case the change must not be made.
         """
         try:
             self._append(self._build_entry("intent", intent))
         except OSError as error:
-            raise GuardRefused(
+            raise GuardError(
                 GuardName.AUDIT,
                 f"Cannot write to the audit log {self.path} ({_describe_os_error(error)}). Nothing was changed.",
             ) from error
 
-    def write_result(self, intent: Intent, outcome: str, detail: str) -> str | None:
+    def write_result(self, intent: AuditIntent, outcome: str, detail: str) -> str | None:
         """Log the outcome of a change.
 
         If the line cannot be written, return a warning instead of raising, because the change has already been
@@ -91,14 +91,14 @@ class Audit:
             )
         return None
 
-    def write_refusal(self, intent: Intent, detail: str) -> None:
+    def write_refusal(self, intent: AuditIntent, detail: str) -> None:
         """Log an attempt that a guard refused, ignoring write errors."""
         with contextlib.suppress(OSError):
             self._append(
                 self._build_entry("refused", intent) | {"outcome": "refused by a guard", "detail": detail}
             )
 
-    def _build_entry(self, phase: str, intent: Intent) -> dict[str, object]:
+    def _build_entry(self, phase: str, intent: AuditIntent) -> dict[str, object]:
         """Return the fields that every audit line has."""
         return {
             "at": self._now().isoformat(timespec="milliseconds").replace("+00:00", "Z"),
@@ -129,10 +129,10 @@ class Audit:
         finally:
             os.close(fd)
         if is_new:
-            sync_folder(directory)
+            sync_directory(directory)
 
 
-def sync_folder(folder: Path) -> None:
+def sync_directory(folder: Path) -> None:
     """Fsync a directory, so that the name of a new file in it survives a power loss."""
     fd = os.open(folder, os.O_RDONLY | os.O_CLOEXEC)
     try:

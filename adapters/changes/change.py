@@ -35,16 +35,16 @@ class SubjectKind(StrEnum):
 
 
 @frozen
-class Subject:
+class ChangeSubject:
     """The resources that a change applies to, as a type and a list of names. The cluster has no name."""
 
     kind: SubjectKind
     names: tuple[str, ...] = ()
 
     @staticmethod
-    def topics(*names: str) -> Subject:
+    def topics(*names: str) -> ChangeSubject:
         """Create a subject for the named topics."""
-        return Subject(SubjectKind.TOPIC, names)
+        return ChangeSubject(SubjectKind.TOPIC, names)
 
     @property
     def text(self) -> str:
@@ -57,7 +57,7 @@ class Subject:
 
 
 @frozen
-class Right:
+class ResourcePermission:
     """The permission to perform one ACL operation on one named resource."""
 
     operation: AclOperation
@@ -73,20 +73,20 @@ class Right:
 
 
 @frozen
-class Need:
+class PermissionRequirement:
     """A requirement that is met by any one of several permissions."""
 
-    any_of: tuple[Right, ...]
+    any_of: tuple[ResourcePermission, ...]
 
     @staticmethod
-    def topic(operation: AclOperation, name: str) -> Need:
+    def topic(operation: AclOperation, name: str) -> PermissionRequirement:
         """Create a requirement for an operation on the named topic."""
-        return Need((Right(operation, SubjectKind.TOPIC, name),))
+        return PermissionRequirement((ResourcePermission(operation, SubjectKind.TOPIC, name),))
 
     @staticmethod
-    def cluster(operation: AclOperation) -> Need:
+    def cluster(operation: AclOperation) -> PermissionRequirement:
         """Create a requirement for an operation on the cluster."""
-        return Need((Right(operation, SubjectKind.CLUSTER),))
+        return PermissionRequirement((ResourcePermission(operation, SubjectKind.CLUSTER),))
 
     @property
     def text(self) -> str:
@@ -96,7 +96,7 @@ class Need:
 
 @method_aliases(on="requirements_for")
 @frozen
-class Grant:
+class PermissionTemplate:
     """An ACL operation that a change requires on each affected resource of one type."""
 
     operation: AclOperation
@@ -110,12 +110,15 @@ class Grant:
         own = f"{self.operation} on {self.kind.value.title()}"
         return f"{own}, or {self.operation} on Cluster" if self.or_on_cluster else own
 
-    def requirements_for(self, names: Iterable[str]) -> tuple[Need, ...]:
+    def requirements_for(self, names: Iterable[str]) -> tuple[PermissionRequirement, ...]:
         """Return the requirement for each named resource, or a single requirement if the resource is the cluster."""
         if self.kind is SubjectKind.CLUSTER:
-            return (Need.cluster(self.operation),)
-        on_cluster = (Right(self.operation, SubjectKind.CLUSTER),) if self.or_on_cluster else ()
-        return tuple(Need((Right(self.operation, self.kind, name), *on_cluster)) for name in names)
+            return (PermissionRequirement.cluster(self.operation),)
+        on_cluster = (ResourcePermission(self.operation, SubjectKind.CLUSTER),) if self.or_on_cluster else ()
+        return tuple(
+            PermissionRequirement((ResourcePermission(self.operation, self.kind, name), *on_cluster))
+            for name in names
+        )
 
 
 class DocumentedChange:
@@ -123,7 +126,7 @@ class DocumentedChange:
 
     __slots__ = ("commands", "rights", "what")
 
-    def __init__(self, what: str, commands: str, *rights: Grant) -> None:
+    def __init__(self, what: str, commands: str, *rights: PermissionTemplate) -> None:
         self.what = what
         self.commands = tuple(commands.split(", "))
         self.rights = rights

@@ -1,6 +1,6 @@
 """Determines the outcome of a change that was not refused.
 
-An operation gathers `Evidence`, and only `ended` evaluates it.
+An operation gathers `ChangeEvidence`, and only `evaluate_evidence` evaluates it.
 """
 
 from __future__ import annotations
@@ -9,13 +9,13 @@ from collections.abc import Awaitable, Callable
 from dataclasses import KW_ONLY
 from typing import Final, Generic, TypeVar
 
-from ktui.adapters.changes.plan import Outcome, OutcomeState
+from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
 from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.common.errors import AdapterError, UnknownOutcome
+from ktui.adapters.common.errors import AdapterError, UnknownOutcomeError
 from ktui.frozen import frozen
 
 T = TypeVar("T")
-TAKEN: Final = "The server accepted the change, but does not report it yet."
+ACCEPTED_MESSAGE: Final = "The server accepted the change, but does not report it yet."
 
 
 @frozen
@@ -31,7 +31,7 @@ class Proof(Generic[T]):
 
 
 @frozen
-class Evidence:
+class ChangeEvidence:
     """The findings of an operation after it sent its change, with a message for each possible outcome."""
 
     lost: str | None
@@ -43,7 +43,7 @@ class Evidence:
     """The message for a change that is known to be applied."""
     unknown: str = ""
     """The message for a change whose response was lost and whose effect was not observed."""
-    unseen: str = TAKEN
+    unseen: str = ACCEPTED_MESSAGE
     """The message for a change that the server accepted but does not report yet."""
     pending: OutcomeState = OutcomeState.INCOMPLETE
     """The outcome state that accompanies the `unseen` message."""
@@ -66,28 +66,30 @@ class Evidence:
         return (self.done if self.is_seen else self.unseen, *lost, *self.notes)
 
 
-def acknowledged(sentence: str, *, is_whole: bool = True, notes: tuple[str, ...] = ()) -> Evidence:
+def acknowledged_evidence(
+    sentence: str, *, is_whole: bool = True, notes: tuple[str, ...] = ()
+) -> ChangeEvidence:
     """Return the evidence for a change that the server acknowledges only after storing it, such as records or
     offsets.
     """
-    return Evidence(None, True, done=sentence, is_whole=is_whole, notes=notes)
+    return ChangeEvidence(None, True, done=sentence, is_whole=is_whole, notes=notes)
 
 
-def ended(evidence: Evidence) -> Outcome:
+def evaluate_evidence(evidence: ChangeEvidence) -> ChangeOutcome:
     """Turn an operation's evidence into the outcome of the change.
 
-    Raises `UnknownOutcome` if there is neither a response nor a proof.
+    Raises `UnknownOutcomeError` if there is neither a response nor a proof.
     """
     if evidence.is_unknown:
-        raise UnknownOutcome(" ".join(evidence.sentences))
+        raise UnknownOutcomeError(" ".join(evidence.sentences))
     state = OutcomeState.DONE if evidence.is_seen else evidence.pending
     message, *notes = evidence.sentences
-    return Outcome(
+    return ChangeOutcome(
         state if evidence.is_whole else OutcomeState.INCOMPLETE, message, evidence.topic, notes=tuple(notes)
     )
 
 
-def with_sentence(error: AdapterError, sentence: str) -> AdapterError:
+def with_message(error: AdapterError, sentence: str) -> AdapterError:
     """Return a copy of the error with a different message.
 
     The original is not modified, because it may be shared, for example by tasks that wait for the same

@@ -9,7 +9,7 @@ from typing import Final, TypeVar
 
 from ktui.adapters.common.errors import AdapterError
 
-WITHIN_S: Final = 3.0
+BEST_EFFORT_TIMEOUT_S: Final = 3.0
 T = TypeVar("T")
 
 
@@ -25,7 +25,7 @@ class Unknown(Enum):
 UNKNOWN: Final = Unknown.UNKNOWN
 
 
-async def best_effort(question: Awaitable[T], *, within_s: float = WITHIN_S) -> T | Unknown:
+async def best_effort(question: Awaitable[T], *, within_s: float = BEST_EFFORT_TIMEOUT_S) -> T | Unknown:
     """Await a request and return its result, or UNKNOWN if it fails or times out."""
     try:
         return await asyncio.wait_for(question, within_s)
@@ -33,6 +33,6 @@ async def best_effort(question: Awaitable[T], *, within_s: float = WITHIN_S) -> 
         return UNKNOWN
 
 
-def or_none(answer: T | Unknown) -> T | None:
+def unknown_to_none(answer: T | Unknown) -> T | None:
     """Return None for UNKNOWN, and any other value unchanged."""
     return None if answer is UNKNOWN else answer

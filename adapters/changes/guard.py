@@ -6,16 +6,16 @@ from collections.abc import Iterable, Iterator
 from dataclasses import field
 from enum import StrEnum
 
-from ktui.adapters.changes.change import Confirmation, Subject, SubjectKind
-from ktui.adapters.changes.lock import Lock
+from ktui.adapters.changes.change import ChangeSubject, Confirmation, SubjectKind
+from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
-    ClusterMismatch,
-    GuardRefused,
-    WrongCluster,
+    ClusterMismatchError,
+    GuardError,
+    WrongClusterError,
 )
 from ktui.adapters.common.topic_patterns import matches, matches_as_regex
 from ktui.aliases import method_aliases
@@ -37,7 +37,7 @@ class GuardName(StrEnum):
 
 
 @frozen
-class Refusal:
+class GuardRefusal:
     """A guard's objection to a planned change."""
 
     guard: GuardName
@@ -47,18 +47,18 @@ class Refusal:
 
     def as_error(self) -> AdapterError:
         """Return the exception to raise: the cluster's own AuthorizationError for a missing permission, else
-        `GuardRefused`.
+        `GuardError`.
         """
         if self.guard is GuardName.PERMISSION:
             return AuthorizationError(self.code, "AUTHORIZATION_FAILED", self.sentence)
-        return GuardRefused(self.guard, self.sentence)
+        return GuardError(self.guard, self.sentence)
 
 
 @frozen
 class GuardedChange:
     """The facts about a change that the guards check."""
 
-    subject: Subject
+    subject: ChangeSubject
     done: str
     """The past participle that describes the change, such as `deleted`."""
     cluster_id: str | None
@@ -73,7 +73,7 @@ class GuardedChange:
 
 @method_aliases(of="from_config", protecting="protecting_pattern", standing="refusals")
 @frozen
-class Guard:
+class ChangeGuard:
     """The safeguards of a connection: read-only mode, the lock, the expected cluster ID and protected topics.
 
     It is frozen, so that a session that starts read-only stays read-only.
@@ -83,19 +83,19 @@ class Guard:
     protected_topics: tuple[str, ...] = ()
     """Patterns with * and ?, matched against the whole name."""
     expect_cluster_id: str | None = None
-    lock: Lock = field(default_factory=lambda: Lock(is_locked=False))
+    lock: WriteLock = field(default_factory=lambda: WriteLock(is_locked=False))
 
     @staticmethod
-    def from_config(target: ConnectionConfig, lock: Lock | None = None) -> Guard:
+    def from_config(target: ConnectionConfig, lock: WriteLock | None = None) -> ChangeGuard:
         """Create the guard for a connection config, with the given lock or a new one."""
-        return Guard(
+        return ChangeGuard(
             target.is_read_only,
             target.protected_topics,
             target.expect_cluster_id,
-            lock or Lock.from_config(target),
+            lock or WriteLock.from_config(target),
         )
 
-    def refusals(self, asked: GuardedChange) -> tuple[Refusal, ...]:
+    def refusals(self, asked: GuardedChange) -> tuple[GuardRefusal, ...]:
         """Return the objections to a change that no typed confirmation can override."""
         results = (
             self._read_only_refusal(),
@@ -123,74 +123,76 @@ class Guard:
                     "be refused."
                 )
 
-    def _read_only_refusal(self) -> Refusal | None:
+    def _read_only_refusal(self) -> GuardRefusal | None:
         """Return a refusal if the connection is read-only."""
         if not self.is_read_only:
             return None
-        return Refusal(GuardName.READ_ONLY, "Changes are disabled in read-only mode. Nothing was sent.")
+        return GuardRefusal(GuardName.READ_ONLY, "Changes are disabled in read-only mode. Nothing was sent.")
 
-    def _lock_refusal(self) -> Refusal | None:
+    def _lock_refusal(self) -> GuardRefusal | None:
         """Return a refusal if changes are locked, unless read-only mode already refuses them."""
         if self.is_read_only or not self.lock.is_locked:
             return None
-        return Refusal(
+        return GuardRefusal(
             GuardName.LOCKED,
             "Changes to this cluster are locked. To unlock them, press L in the console or pass "
             "--allow-writes. Nothing was sent.",
         )
 
-    def _cluster_id_refusal(self, cluster_id: str | None) -> Refusal | None:
+    def _cluster_id_refusal(self, cluster_id: str | None) -> GuardRefusal | None:
         """Return a refusal if a cluster ID is expected and the actual one differs or is unknown."""
         if self.expect_cluster_id is None or cluster_id == self.expect_cluster_id:
             return None
         actual = f"is {cluster_id}" if cluster_id else "is unknown"
-        return Refusal(
+        return GuardRefusal(
             GuardName.CLUSTER,
             f"The cluster ID {actual}, but {self.expect_cluster_id} was expected. Nothing was changed.",
         )
 
-    def _protected_topic_refusal(self, topics: Iterable[str]) -> Refusal | None:
+    def _protected_topic_refusal(self, topics: Iterable[str]) -> GuardRefusal | None:
         """Return a refusal for the first topic that matches a protected pattern, or None if none does."""
         for name in topics:
             pattern = self.protecting_pattern(name)
             if pattern is not None:
-                return Refusal(
+                return GuardRefusal(
                     GuardName.PROTECTED,
                     f"{name} is protected by the pattern {pattern!r}. Nothing was changed.",
                 )
         return None
 
 
-def check_cluster(planned_for: str | None, cluster_id: str | None) -> None:
-    """Raise `GuardRefused` if the responding cluster is not the one that the plan was made for."""
+def check_same_cluster(planned_for: str | None, cluster_id: str | None) -> None:
+    """Raise `GuardError` if the responding cluster is not the one that the plan was made for."""
     if cluster_id != planned_for:
-        raise GuardRefused(
+        raise GuardError(
             GuardName.CLUSTER,
             f"This change was planned for cluster {planned_for or '(no ID)'}, but ktui is now connected to "
             f"cluster {cluster_id or '(no ID)'}. Nothing was changed.",
         )
 
 
-def wrong_cluster_refusal(error: WrongCluster, undone: str) -> GuardRefused:
+def wrong_cluster_refusal(error: WrongClusterError, undone: str) -> GuardError:
     """Return the error that refuses a change for a cluster mismatch. `undone` is a phrase like `orders was not
     deleted`.
     """
-    if isinstance(error, ClusterMismatch) and error.is_expected and error.broker is None:
+    if isinstance(error, ClusterMismatchError) and error.is_expected and error.broker is None:
         reason = f". The cluster ID at {error.address} is {error.found}, but {error.wanted} was expected"
     else:
         reason = f": {error}"
-    return GuardRefused(GuardName.CLUSTER, f"{undone}{reason}. Nothing was sent.")
+    return GuardError(GuardName.CLUSTER, f"{undone}{reason}. Nothing was sent.")
 
 
-def check_typed(subject: Subject, done: str, confirmation: Confirmation, typed: str | None) -> None:
-    """Raise `GuardRefused` unless the user typed exactly the expected confirmation."""
+def check_confirmation(
+    subject: ChangeSubject, done: str, confirmation: Confirmation, typed: str | None
+) -> None:
+    """Raise `GuardError` unless the user typed exactly the expected confirmation."""
     reason = confirmation.rejection_reason(typed)
     if reason is not None:
         verb = "were" if len(subject.names) > 1 else "was"
-        raise GuardRefused(GuardName.NAME, f"{subject.text} {verb} not {done}: {reason}.")
+        raise GuardError(GuardName.NAME, f"{subject.text} {verb} not {done}: {reason}.")
 
 
-def _internal_topic_refusal(change: GuardedChange) -> Refusal | None:
+def _internal_topic_refusal(change: GuardedChange) -> GuardRefusal | None:
     """Return a refusal if the change applies to an internal topic and its operation does not allow that."""
     if not change.spares_internal or change.subject.kind is not SubjectKind.TOPIC:
         return None
@@ -200,7 +202,7 @@ def _internal_topic_refusal(change: GuardedChange) -> Refusal | None:
     )
     if internal_topic is None:
         return None
-    return Refusal(
+    return GuardRefusal(
         GuardName.INTERNAL,
         f"{internal_topic} is an internal Kafka topic and cannot be {change.done}. Nothing was changed.",
     )

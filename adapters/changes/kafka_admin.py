@@ -7,11 +7,11 @@ from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import Defaults, Identity, TopicWriter
+from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults, TopicWriter
 from ktui.adapters.changes.change import SubjectKind
-from ktui.adapters.changes.extras import best_effort, or_none
+from ktui.adapters.changes.extras import best_effort, unknown_to_none
 from ktui.adapters.changes.groups.coordinators import find_group
-from ktui.adapters.changes.operation import SERVER_SHARE
+from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard
@@ -21,12 +21,12 @@ from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.producer import Producer
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.requests.api_versions import api_versions, mode_of
+from ktui.adapters.client.requests.api_versions import api_versions, detect_mode
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui.adapters.client.requests.create_topics import NewTopic, create_topics
-from ktui.adapters.client.requests.delete_topics import OldTopic, delete_topics
+from ktui.adapters.client.requests.delete_topics import TopicToDelete, delete_topics
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
@@ -35,7 +35,7 @@ from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.cluster.topic_names import name_fault
+from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -43,9 +43,9 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     RequestError,
 )
-from ktui.adapters.common.steps import in_steps
+from ktui.adapters.common.steps import run_steps
 from ktui.adapters.groups.requests.describe_groups import group_operations
-from ktui.adapters.polling.releases import release_of
+from ktui.adapters.polling.releases import infer_release
 from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 
 _MAX_BROKERS_CHECKED: Final = 8
@@ -86,18 +86,18 @@ class BrokerAdmin:
         self._known_size = known_size
         self._guard = guard
 
-    async def identity(self) -> Identity:
+    async def identity(self) -> ClusterInfo:
         """Fetch the cluster's current ID, mode and active brokers with Metadata and ApiVersions."""
         header = await self.client.metadata()
         versions = await self.client.on_any_broker(ApiKey.API_VERSIONS, api_versions)
-        mode = mode_of(versions)
+        mode = detect_mode(versions)
         addresses = {broker.id: str(Address(broker.host, broker.port)) for broker in header.brokers}
-        return Identity(
+        return ClusterInfo(
             header.cluster_id,
             mode,
             addresses,
             _describe_receiver(mode, header, addresses),
-            release_of(versions.ranges),
+            infer_release(versions.ranges),
         )
 
     async def topic(self, name: str) -> TopicDescription | None:
@@ -146,7 +146,7 @@ class BrokerAdmin:
             if value.source is ConfigSource.TOPIC and value.value is not None
         }
 
-    async def defaults(self) -> Defaults:
+    async def defaults(self) -> TopicDefaults:
         """Read the defaults for new topics from the first broker that responds. All are None without permission."""
         header = await self.client.metadata()
         last_error: AdapterError = NoResponseError("No brokers are available.")
@@ -157,7 +157,7 @@ class BrokerAdmin:
                     await self.client.on_broker(ApiKey.DESCRIBE_CONFIGS, broker.id, describe)
                 )
             except AuthorizationError:
-                return Defaults()
+                return TopicDefaults()
             except AdapterError as error:
                 last_error = error
         raise last_error
@@ -184,7 +184,10 @@ class BrokerAdmin:
 
         async def send(link: Link) -> ChangeResult:
             results = await create_topics(
-                link, [_to_new_topic(spec)], validate_only=validate_only, timeout_s=timeout_s * SERVER_SHARE
+                link,
+                [_to_new_topic(spec)],
+                validate_only=validate_only,
+                timeout_s=timeout_s * SERVER_TIMEOUT_FRACTION,
             )
             return results[spec.name]
 
@@ -195,7 +198,7 @@ class BrokerAdmin:
 
         async def send(link: Link) -> ChangeResult:
             results = await delete_topics(
-                link, [OldTopic(spec.name, spec.topic_id)], timeout_s=timeout_s * SERVER_SHARE
+                link, [TopicToDelete(spec.name, spec.topic_id)], timeout_s=timeout_s * SERVER_TIMEOUT_FRACTION
             )
             return results[spec.name]
 
@@ -203,7 +206,7 @@ class BrokerAdmin:
 
     async def writer(self, topic: TopicDescription) -> TopicWriter:
         """Create a buffered writer for the topic that respects its `max.message.bytes`, if that can be read."""
-        largest = or_none(await best_effort(self._max_message_bytes(topic.name)))
+        largest = unknown_to_none(await best_effort(self._max_message_bytes(topic.name)))
         return BufferedWriter(Producer(self.client, timeout_s=self._timeout_s), topic, largest_batch=largest)
 
     async def _max_message_bytes(self, name: str) -> int | None:
@@ -239,12 +242,12 @@ class BrokerAdmin:
             return (await self.client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe)).operations or None
         if kind is SubjectKind.GROUP:
             return await self._group_operations(name)
-        if kind is not SubjectKind.TOPIC or name_fault(name) is not None:
+        if kind is not SubjectKind.TOPIC or topic_name_error(name) is not None:
             return None
         raw = await self.client.on_any_broker(
             ApiKey.METADATA, partial(fetch_metadata, topics=[name], include_operations=True)
         )
-        response = await in_steps(MetadataDecoder().decode_named(raw))
+        response = await run_steps(MetadataDecoder().decode_named(raw))
         return response.operations.get(name) if response.topic_errors.get(name, 0) == 0 else None
 
     async def _group_operations(self, name: str) -> frozenset[AclOperation] | None:
@@ -275,7 +278,7 @@ def _to_new_topic(spec: CreateTopic) -> NewTopic:
     return NewTopic(spec.name, spec.partitions, spec.replication_factor, dict(spec.configs), assignment)
 
 
-def _parse_defaults(values: Mapping[str, ConfigValue]) -> Defaults:
+def _parse_defaults(values: Mapping[str, ConfigValue]) -> TopicDefaults:
     """Extract the topic defaults from a broker's configs."""
 
     def text(key: str) -> str | None:
@@ -289,7 +292,7 @@ def _parse_defaults(values: Mapping[str, ConfigValue]) -> Defaults:
     def is_on(key: str) -> bool | None:
         return {"true": True, "false": False}.get(text(key) or "")
 
-    return Defaults(
+    return TopicDefaults(
         partitions=number("num.partitions"),
         replication_factor=number("default.replication.factor"),
         min_isr=number("min.insync.replicas"),

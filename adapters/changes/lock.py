@@ -11,7 +11,7 @@ from ktui.aliases import method_aliases
 
 
 @method_aliases(left_s="remaining_s", of="from_config")
-class Lock:
+class WriteLock:
     """A safety lock that refuses changes to a cluster unless it has been unlocked.
 
     The UI thread sets it and the feed's thread reads it. That is safe because each update is a single
@@ -23,9 +23,9 @@ class Lock:
         self._open_until = -math.inf if is_locked else math.inf
 
     @staticmethod
-    def from_config(target: ConnectionConfig) -> Lock:
+    def from_config(target: ConnectionConfig) -> WriteLock:
         """Create a lock that starts locked if the connection config says so."""
-        return Lock(is_locked=target.is_locked)
+        return WriteLock(is_locked=target.is_locked)
 
     @property
     def is_locked(self) -> bool:

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable
 from typing import Final
 
-from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
 from ktui.adapters.common.errors import RequestError
 
 _EPOCH_DIGITS: Final = (10, 13, 16, 19)
@@ -16,18 +16,20 @@ _FIRST_S, _LAST_S = 1_000_000_000, 4_102_444_800
 _COMPACT_DATE: Final = re.compile(r"20\d\d(?:0[1-9]|1[0-2])(?:0[1-9]|[12]\d|3[01])(?:\d{4}|\d{6})?")
 
 
-def is_like_moment(offset: int) -> bool:
+def looks_like_timestamp(offset: int) -> bool:
     """Return whether the number resembles a time, such as `1797937200000`, `20261218` or `20261218130000`."""
     text = str(offset)
     is_epoch = len(text) in _EPOCH_DIGITS and _FIRST_S <= int(text[:10]) <= _LAST_S
     return is_epoch or _COMPACT_DATE.fullmatch(text) is not None
 
 
-def refuse_moment(offset: int, ends: Iterable[int], undone: str, option: str) -> None:
+def reject_timestamp_offset(offset: int, ends: Iterable[int], undone: str, option: str) -> None:
     """Raise RequestError if the offset is past the end of every partition and looks like a timestamp.
 
     The message suggests `option`, which accepts times.
     """
-    if is_like_moment(offset) and all(offset > end for end in ends):
+    if looks_like_timestamp(offset) and all(offset > end for end in ends):
         text = f"{undone}: offset {offset} is beyond the end of every partition. If it is a timestamp, use {option}."
-        raise RequestError(ErrorCode.OFFSET_OUT_OF_RANGE, name_of(ErrorCode.OFFSET_OUT_OF_RANGE), text)
+        raise RequestError(
+            ErrorCode.OFFSET_OUT_OF_RANGE, error_code_name(ErrorCode.OFFSET_OUT_OF_RANGE), text
+        )

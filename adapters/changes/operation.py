@@ -8,32 +8,37 @@ from dataclasses import field
 from pathlib import Path
 from typing import ClassVar, Final, Generic, TypeVar, cast
 
-from ktui.adapters.changes.admin import AdminClient, Identity
+from ktui.adapters.changes.admin import AdminClient, ClusterInfo
 from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.changes.change import (
     NO_CONFIRMATION,
     Change,
+    ChangeSubject,
     Confirmation,
     DocumentedChange,
-    Need,
-    Subject,
+    PermissionRequirement,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import Evidence, Proof
+from ktui.adapters.changes.endings import ChangeEvidence, Proof
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
-from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, Draft, Plan
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.plan import ChangePlan, ChangeProgress, ChangeStage, PlanDraft
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.errors import ConnectionBroke, NotSupported, ProtocolError, UnknownOutcome
+from ktui.adapters.common.errors import (
+    ConnectionLostError,
+    NotSupportedError,
+    ProtocolError,
+    UnknownOutcomeError,
+)
 from ktui.adapters.typed.fields import AnyField, Values
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-SERVER_SHARE: Final = 0.6
+SERVER_TIMEOUT_FRACTION: Final = 0.6
 """The fraction of a request's timeout that the server may use, so that its response arrives before the client
 gives up.
 """
@@ -48,7 +53,7 @@ class PlanContext:
 
     admin: AdminClient
     target: ConnectionConfig
-    identity: Identity
+    identity: ClusterInfo
     snapshot: ClusterSnapshot
     """The metadata that is already known, which saves requests to the cluster."""
     principal: str | None = None
@@ -70,12 +75,12 @@ class ApplyContext:
     """The client, timeouts and progress callback that an operation uses to apply a plan."""
 
     admin: AdminClient
-    patience: Patience
+    patience: WaitPolicy
     timeout_s: float
     """The timeout for the change request itself."""
     report: ReportProgress
 
-    def report_sent(self, plan: Plan) -> None:
+    def report_sent(self, plan: ChangePlan) -> None:
         """Report that the request is being sent to the plan's receiver."""
         self.report(ChangeProgress(ChangeStage.SENT, f"Sent to {plan.receiver}."))
 
@@ -97,9 +102,9 @@ class ApplyContext:
         """
         try:
             response = await sending
-        except (ConnectionBroke, ProtocolError) as error:
+        except (ConnectionLostError, ProtocolError) as error:
             return None, self._report_lost(f"The connection was lost before the response arrived ({error}).")
-        except UnknownOutcome as error:
+        except UnknownOutcomeError as error:
             return None, self._report_lost(str(error))
         return (None, self.report_timeout()) if _has_timed_out(response) else (response, None)
 
@@ -204,7 +209,7 @@ class Operation(ABC, Generic[C]):
         return change
 
     @abstractmethod
-    def subject(self, change: C) -> Subject:
+    def subject(self, change: C) -> ChangeSubject:
         """Return the resources that the change applies to."""
 
     def topics(self, change: C) -> Collection[str]:
@@ -212,7 +217,7 @@ class Operation(ABC, Generic[C]):
         subject = self.subject(change)
         return subject.names if subject.kind is SubjectKind.TOPIC else ()
 
-    def required_permissions(self, change: C) -> tuple[Need, ...]:
+    def required_permissions(self, change: C) -> tuple[PermissionRequirement, ...]:
         """Return the permissions without which the cluster would refuse the change.
 
         Describe is omitted, because planning has already described the resources.
@@ -243,11 +248,11 @@ class Operation(ABC, Generic[C]):
         return ()
 
     @abstractmethod
-    async def plan(self, context: PlanContext, change: C) -> Draft:
+    async def plan(self, context: PlanContext, change: C) -> PlanDraft:
         """Inspect the cluster and draft the change. Raises RequestError if the cluster would refuse it."""
 
     @abstractmethod
-    def parameters(self, plan: Plan, change: C) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: C) -> Mapping[str, object]:
         """Return the parameters to write to the audit log. They must never include a secret."""
 
     async def resolve_scope(self, admin: AdminClient, change: C) -> C:
@@ -258,8 +263,8 @@ class Operation(ABC, Generic[C]):
         """Check the cluster again just before sending. Raises RequestError if the change is no longer possible."""
 
     async def validate(self, admin: AdminClient, change: C, timeout_s: float) -> ChangeResult:
-        """Ask the controller to validate the change without applying it. Raises `NotSupported` by default."""
-        raise NotSupported(f"{self.name} does not support validation without applying the change.")
+        """Ask the controller to validate the change without applying it. Raises `NotSupportedError` by default."""
+        raise NotSupportedError(f"{self.name} does not support validation without applying the change.")
 
     def dry_run_message(self, change: C, answer: ChangeResult) -> str:
         """Return the message for a dry run that the cluster accepted."""
@@ -284,7 +289,7 @@ class Operation(ABC, Generic[C]):
         return f"{subject.text} {'were' if len(subject.names) > 1 else 'was'} not {self.done}"
 
     @abstractmethod
-    async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: C) -> ChangeEvidence:
         """Send the change, poll until it has taken effect, and return the evidence for the executor to evaluate.
 
         Raises RequestError if the cluster refused the change. Any other AdapterError means that it was not

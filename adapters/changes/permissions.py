@@ -7,9 +7,9 @@ from collections.abc import Collection, Sequence
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import Need, Right, SubjectKind
-from ktui.adapters.changes.extras import best_effort, or_none
-from ktui.adapters.changes.guard import GuardName, Refusal
+from ktui.adapters.changes.change import PermissionRequirement, ResourcePermission, SubjectKind
+from ktui.adapters.changes.extras import best_effort, unknown_to_none
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 
@@ -21,7 +21,9 @@ _Resource = tuple[SubjectKind, str]
 _Granted = dict[_Resource, frozenset[AclOperation] | None]
 
 
-async def missing_rights(admin: AdminClient, needs: Sequence[Need], undone: str) -> tuple[Refusal, ...]:
+async def missing_permissions(
+    admin: AdminClient, needs: Sequence[PermissionRequirement], undone: str
+) -> tuple[GuardRefusal, ...]:
     """Return a refusal for each requirement that the principal is known not to meet.
 
     Unknown permissions cause no refusal.
@@ -29,7 +31,7 @@ async def missing_rights(admin: AdminClient, needs: Sequence[Need], undone: str)
     resources = {(permission.kind, permission.name) for need in needs for permission in need.any_of}
     granted = await _fetch_authorized_operations(admin, resources)
     return tuple(
-        Refusal(
+        GuardRefusal(
             GuardName.PERMISSION,
             f"Not authorized: {undone}. Requires {need.text}.",
             _ERROR_CODES.get(need.any_of[0].kind, ErrorCode.CLUSTER_AUTHORIZATION_FAILED),
@@ -45,10 +47,10 @@ async def _fetch_authorized_operations(admin: AdminClient, resources: Collection
     results = await asyncio.gather(
         *(best_effort(admin.authorized_operations(*resource)) for resource in ordered)
     )
-    return dict(zip(ordered, map(or_none, results), strict=True))
+    return dict(zip(ordered, map(unknown_to_none, results), strict=True))
 
 
-def _is_missing(permission: Right, granted: _Granted) -> bool:
+def _is_missing(permission: ResourcePermission, granted: _Granted) -> bool:
     """Return whether the broker reported the resource's authorized operations and this permission is not among them."""
     known = granted[permission.kind, permission.name]
     return known is not None and permission.operation not in known

@@ -5,16 +5,16 @@ from __future__ import annotations
 from enum import StrEnum
 from pathlib import Path
 
-from ktui.adapters.changes.change import Change, Confirmation, Subject
-from ktui.adapters.changes.guard import Refusal
-from ktui.adapters.changes.topics.definition import Definition
+from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation
+from ktui.adapters.changes.guard import GuardRefusal
+from ktui.adapters.changes.topics.definition import TopicDefinition
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.frozen import frozen
 
 
 @frozen
-class Impact:
+class TopicImpact:
     """The size and settings of the topic that a change creates or deletes.
 
     A field is None if it is unknown or left to the cluster.
@@ -36,7 +36,7 @@ class Impact:
 
 
 @frozen
-class Draft:
+class PlanDraft:
     """An operation's part of a plan, before the executor adds the results of the guards."""
 
     change: Change
@@ -49,19 +49,19 @@ class Draft:
     """Lines that compare the current and the new state, such as a config diff or a list of reassignments."""
     receiver: str | None = None
     """A description of the node that receives the request, if it is not the usual receiver of changes."""
-    impact: Impact | None = None
-    definitions: tuple[Definition, ...] = ()
+    impact: TopicImpact | None = None
+    definitions: tuple[TopicDefinition, ...] = ()
     """The topic definitions to save before a deletion."""
 
 
 @frozen
-class Plan:
+class ChangePlan:
     """A change that is ready for the user to review and for `ChangeExecutor` to apply. Nothing has been sent yet."""
 
     change: Change
     operation: str
     """The operation's name in the registry."""
-    subject: Subject
+    subject: ChangeSubject
     cluster_id: str | None
     mode: Mode
     request: str
@@ -70,7 +70,7 @@ class Plan:
     """A description of the node that receives the request."""
     facts: tuple[str, ...]
     """Lines that compare the current and the new state."""
-    impact: Impact | None
+    impact: TopicImpact | None
     warnings: tuple[str, ...]
     undo: str
     command: str
@@ -78,9 +78,9 @@ class Plan:
     kafka_command: str | None
     """The equivalent command for Kafka's own tools, or None if there is none."""
     confirmation: Confirmation
-    refusals: tuple[Refusal, ...]
+    refusals: tuple[GuardRefusal, ...]
     """The guard objections that no typed confirmation can override."""
-    definitions: tuple[Definition, ...] = ()
+    definitions: tuple[TopicDefinition, ...] = ()
     """The topic definitions to save before a deletion."""
 
     @property
@@ -104,7 +104,7 @@ class OutcomeState(StrEnum):
 
 
 @frozen
-class Outcome:
+class ChangeOutcome:
     """The result of a change that the cluster accepted."""
 
     state: OutcomeState

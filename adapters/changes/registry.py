@@ -80,10 +80,10 @@ OPERATIONS: Final[tuple[Operation[Any], ...]] = (
     ResetConnectorOffsetsOperation(),
 )
 
-BY_NAME: Final = {operation.name: operation for operation in OPERATIONS}
+OPERATIONS_BY_NAME: Final = {operation.name: operation for operation in OPERATIONS}
 _BY_CHANGE: Final = {operation.change: operation for operation in OPERATIONS}
 
 
-def operation_of(change: Change) -> Operation[Any]:
+def operation_for(change: Change) -> Operation[Any]:
     """Return the operation that handles this type of change."""
     return _BY_CHANGE[type(change)]

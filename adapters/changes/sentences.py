@@ -8,7 +8,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 
-LACKS_RIGHT: Final = frozenset(
+AUTHORIZATION_ERROR_CODES: Final = frozenset(
     {
         ErrorCode.TOPIC_AUTHORIZATION_FAILED,
         ErrorCode.GROUP_AUTHORIZATION_FAILED,
@@ -25,7 +25,7 @@ def refusal_error(
     `undone` is a phrase such as `orders was not created`, without a period. `own` is the operation's own
     message for this code, if it has one. `needs` names the required permissions, for authorization errors.
     """
-    error_class = AuthorizationError if answer.code in LACKS_RIGHT else RequestError
+    error_class = AuthorizationError if answer.code in AUTHORIZATION_ERROR_CODES else RequestError
     error = error_class(answer.code, answer.code_name, own or _refusal_message(answer, undone, needs))
     error.is_retriable = answer.code in (ErrorCode.THROTTLING_QUOTA_EXCEEDED, ErrorCode.NOT_CONTROLLER)
     return error
@@ -34,10 +34,10 @@ def refusal_error(
 def _refusal_message(result: ChangeResult, undone: str, needs: str) -> str:
     """Return the default message for a refused change, based on its error code."""
     match result.code:
-        case c if c in LACKS_RIGHT:
+        case c if c in AUTHORIZATION_ERROR_CODES:
             return f"Not authorized: {undone}. Requires {needs or result.code_name.lower()}."
         case c if c == ErrorCode.POLICY_VIOLATION:
-            return f"{undone}: the request violates a cluster policy{words_of(result)}"
+            return f"{undone}: the request violates a cluster policy{broker_message_suffix(result)}"
         case c if c == ErrorCode.THROTTLING_QUOTA_EXCEEDED:
             wait = (
                 f". Try again in {result.throttled_s:.0f}s"
@@ -48,10 +48,14 @@ def _refusal_message(result: ChangeResult, undone: str, needs: str) -> str:
         case c if c == ErrorCode.NOT_CONTROLLER:
             return f"{undone}: the active controller is changing. Try again."
     name = result.code_name.replace("_", " ").lower()
-    return f"{undone}: {name}{words_of(result)}" if result.message else f"{undone}: {result.reason}."
+    return (
+        f"{undone}: {name}{broker_message_suffix(result)}"
+        if result.message
+        else f"{undone}: {result.reason}."
+    )
 
 
-def words_of(answer: ChangeResult) -> str:
+def broker_message_suffix(answer: ChangeResult) -> str:
     """Return the broker's error message as the end of a sentence (`: message.`), or just a period if there is none."""
     message = " ".join((answer.message or "").split()).rstrip(".")
     return f": {message}." if message else "."

@@ -9,12 +9,12 @@ from ktui.adapters.changes.spec import CreateTopic, format_assignment
 from ktui.adapters.client.connections.config import ConnectionConfig
 
 
-def ktui_line(words: Sequence[str], target: ConnectionConfig) -> str:
+def format_ktui_command(words: Sequence[str], target: ConnectionConfig) -> str:
     """Return a shell-quoted `ktui` command with these arguments and the options that connect to the same cluster."""
     return shlex.join(["ktui", *words, *_connection_args(target)])
 
 
-def kafka_line(words: Sequence[str], target: ConnectionConfig) -> str:
+def format_kafka_command(words: Sequence[str], target: ConnectionConfig) -> str:
     """Return a shell-quoted command for the Kafka tool named by `words[0]`, with the connection options added."""
     servers = ",".join(str(address) for address in target.bootstrap_servers) or "HOST:PORT"
     connection = ["--bootstrap-server", servers]
@@ -23,17 +23,17 @@ def kafka_line(words: Sequence[str], target: ConnectionConfig) -> str:
     return shlex.join([words[0], *connection, *words[1:]])
 
 
-def create_words(change: CreateTopic) -> tuple[str, ...]:
+def create_topic_args(change: CreateTopic) -> tuple[str, ...]:
     """Return the arguments of the `ktui topic create` command for a topic."""
-    return ("topic", "create", change.name, *shape_words(change))
+    return ("topic", "create", change.name, *topic_spec_args(change))
 
 
-def create_line(change: CreateTopic, target: ConnectionConfig) -> str:
+def format_create_command(change: CreateTopic, target: ConnectionConfig) -> str:
     """Return the full `ktui topic create` command for a topic, including the connection options."""
-    return ktui_line(create_words(change), target)
+    return format_ktui_command(create_topic_args(change), target)
 
 
-def shape_words(change: CreateTopic) -> list[str]:
+def topic_spec_args(change: CreateTopic) -> list[str]:
     """Return the options for a new topic's partitions, replicas and configs, which ktui and kafka-topics share."""
     args: list[str] = []
     if change.assignment is not None:

@@ -8,11 +8,11 @@ from dataclasses import field
 from typing import Final
 
 from ktui.adapters.changes.change import Change
-from ktui.adapters.cluster.topic_names import name_fault
+from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.typed.durations import duration_ms
-from ktui.adapters.typed.fields import Now
-from ktui.adapters.typed.sizes import size_bytes
+from ktui.adapters.typed.durations import parse_duration_ms
+from ktui.adapters.typed.fields import FieldTimeContext
+from ktui.adapters.typed.sizes import parse_size_bytes
 from ktui.frozen import frozen
 
 MAX_INT32: Final = 2**31 - 1
@@ -41,16 +41,16 @@ class DeleteTopic(Change):
     topic_id: bytes | None = None
 
 
-def check_create(spec: CreateTopic) -> None:
+def validate_create_topic(spec: CreateTopic) -> None:
     """Raise ConfigError for the first invalid value in a request to create a topic."""
-    for message in create_faults(spec).values():
+    for message in create_topic_errors(spec).values():
         raise ConfigError(message)
 
 
-def create_faults(spec: CreateTopic) -> dict[str, str]:
+def create_topic_errors(spec: CreateTopic) -> dict[str, str]:
     """Return the errors, by field name, that make this topic invalid on any cluster."""
     errors = {
-        "name": name_fault(spec.name),
+        "name": topic_name_error(spec.name),
         "partitions": _range_error("number of partitions", spec.partitions, MAX_INT32),
         "replication_factor": _range_error("replication factor", spec.replication_factor, MAX_INT16),
         "assignment": _assignment_error(spec),
@@ -115,7 +115,7 @@ def parse_assignment(text: str) -> tuple[tuple[int, ...], ...]:
         ) from None
 
 
-def assignment_of(text: str, now: Now) -> tuple[tuple[int, ...], ...]:
+def parse_assignment_field(text: str, now: FieldTimeContext) -> tuple[tuple[int, ...], ...]:
     """Parse a replica assignment from an input field. Raises ValueError if it is invalid."""
     del now
     try:
@@ -146,16 +146,16 @@ def parse_configs(pairs: Iterable[str]) -> dict[str, str]:
             raise ConfigError(f"Invalid config {pair!r}: expected NAME=VALUE.")
         if name in configs:
             raise ConfigError(f"Config {name} is specified twice.")
-        configs[name] = plain_value(name, value.strip())
+        configs[name] = to_broker_value(name, value.strip())
         if name.endswith(".ms") and re.fullmatch(r"\d[\d.,]* ?[A-Za-z]+", configs[name]):
             try:
-                duration_ms(configs[name])
+                parse_duration_ms(configs[name])
             except ValueError as error:
                 raise ConfigError(f"Invalid config {name}={configs[name]}: {error}.") from None
     return configs
 
 
-def plain_value(name: str, text: str) -> str:
+def to_broker_value(name: str, text: str) -> str:
     """Convert a duration (`14d`) or size (`1 GiB`) to the plain number that brokers expect for this config.
 
     Other text is returned unchanged, as is a duration that is not a whole number of the config's unit. The
@@ -168,8 +168,8 @@ def plain_value(name: str, text: str) -> str:
     unit_ms = _UNITS_MS.get(name.rpartition(".")[2])
     try:
         if unit_ms is None:
-            return str(size_bytes(text)) if name.endswith(_BYTE_CONFIG_SUFFIXES) else text
-        count, rest = divmod(duration_ms(text), unit_ms)
+            return str(parse_size_bytes(text)) if name.endswith(_BYTE_CONFIG_SUFFIXES) else text
+        count, rest = divmod(parse_duration_ms(text), unit_ms)
     except ValueError:
         return text
     return text if rest else str(count)

@@ -5,17 +5,17 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 
-_PROPAGATION_WAIT: Final = Patience(wait_s=10.0)
+_PROPAGATION_WAIT: Final = WaitPolicy(wait_s=10.0)
 """The wait for all brokers to learn of a new topic, which takes longer just after a controller change."""
 
 
-async def topic_there(admin: AdminClient, name: str, topic_id: bytes | None = None) -> TopicDescription:
+async def require_topic(admin: AdminClient, name: str, topic_id: bytes | None = None) -> TopicDescription:
     """Describe a topic that must exist and, if `topic_id` is given, must have that ID.
 
     Raises RequestError if the topic is missing or was recreated, and AuthorizationError without Describe.
@@ -24,12 +24,12 @@ async def topic_there(admin: AdminClient, name: str, topic_id: bytes | None = No
     if topic is None:
         raise _topic_missing_error(name)
     if topic_id is not None and topic.id != topic_id:
-        raise made_anew(name, topic_id, topic)
+        raise topic_recreated_error(name, topic_id, topic)
     return topic
 
 
-async def still_the_same(
-    admin: AdminClient, name: str, topic_id: bytes | None, patience: Patience = _PROPAGATION_WAIT
+async def check_topic_unchanged(
+    admin: AdminClient, name: str, topic_id: bytes | None, patience: WaitPolicy = _PROPAGATION_WAIT
 ) -> None:
     """Check that the name still refers to the planned topic, before a change that Kafka accepts only by name.
 
@@ -49,7 +49,9 @@ async def still_the_same(
         if len(reported) == len(views) and not others:
             return
         if len(others) == len(reported) or not await patience.pause(deadline):
-            raise made_anew(name, topic_id, others[0]) if others else _brokers_disagree_error(name)
+            raise (
+                topic_recreated_error(name, topic_id, others[0]) if others else _brokers_disagree_error(name)
+            )
 
 
 def _topic_missing_error(name: str) -> RequestError:
@@ -63,21 +65,21 @@ def _brokers_disagree_error(name: str) -> RequestError:
     return RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
 
 
-def made_anew(name: str, topic_id: bytes | None, other: TopicDescription) -> RequestError:
+def topic_recreated_error(name: str, topic_id: bytes | None, other: TopicDescription) -> RequestError:
     """Return the error for a topic that was deleted and recreated since the plan was made."""
     return RequestError(
         ErrorCode.UNKNOWN_TOPIC_ID,
         "UNKNOWN_TOPIC_ID",
         f"Topic {name} (ID {topic_id_text(topic_id)}) was deleted and recreated in the meantime. The new "
-        f"topic (ID {id_text(other)}) was not changed.",
+        f"topic (ID {format_topic_id(other)}) was not changed.",
     )
 
 
-def id_text(topic: TopicDescription) -> str:
+def format_topic_id(topic: TopicDescription) -> str:
     """Return the topic's ID as text, or "unknown" if it has none."""
     return topic_id_text(topic.id) or "unknown"
 
 
-def counted(number: int, noun: str) -> str:
+def format_count(number: int, noun: str) -> str:
     """Format a number with a singular or plural noun, such as `1 partition` or `1,200 partitions`."""
     return f"{number:,} {noun}" if number == 1 else f"{number:,} {noun}s"

@@ -12,8 +12,8 @@ from functools import partial
 from typing import TypeVar
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.endings import Evidence
-from ktui.adapters.changes.topics.warnings import missing_brokers, named_brokers
+from ktui.adapters.changes.endings import ChangeEvidence
+from ktui.adapters.changes.topics.warnings import brokers_with_verb, missing_brokers
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
@@ -26,7 +26,7 @@ T = TypeVar("T")
 
 @method_aliases(until="poll_until")
 @frozen
-class Patience:
+class WaitPolicy:
     """The timeout and poll interval, in seconds, for waiting until a change has taken effect."""
 
     wait_s: float = 15.0
@@ -56,7 +56,7 @@ class Patience:
 
 
 @frozen
-class Created:
+class CreationStatus:
     """The last observed state of a new topic or new partitions. `reason` is None if every partition has a leader."""
 
     topic: TopicDescription | None
@@ -68,7 +68,7 @@ class Created:
 
     def evidence(
         self, lost: str | None, is_as_asked: bool, *, made: str, done: str, unknown: str
-    ) -> Evidence:
+    ) -> ChangeEvidence:
         """Convert this status to the evidence for the change.
 
         `made` says that the partitions exist, without a period. `done` says that they also have leaders. The
@@ -80,7 +80,7 @@ class Created:
         )
         if self.reason is not None:
             done = f"{made}." if self.is_hidden else f"{made}, but {self.reason}."
-        return Evidence(
+        return ChangeEvidence(
             lost,
             is_seen,
             done=done,
@@ -92,7 +92,7 @@ class Created:
 
 
 @frozen
-class Deleted:
+class DeletionStatus:
     """The last observed state of a topic that is being deleted."""
 
     is_gone: bool
@@ -104,9 +104,9 @@ class Deleted:
     """A new topic with the same name, if there is one."""
 
 
-async def watch_created(
-    admin: AdminClient, name: str, topic_id: bytes | None, partitions: int | None, patience: Patience
-) -> Created:
+async def wait_for_creation(
+    admin: AdminClient, name: str, topic_id: bytes | None, partitions: int | None, patience: WaitPolicy
+) -> CreationStatus:
     """Poll until all partitions of a topic exist and have a leader, or the wait times out."""
     check = partial(_check_creation, admin, name, topic_id, partitions)
     return await patience.poll_until(check, lambda status: status.is_final)
@@ -114,32 +114,32 @@ async def watch_created(
 
 async def _check_creation(
     admin: AdminClient, name: str, topic_id: bytes | None, partitions: int | None
-) -> Created:
+) -> CreationStatus:
     """Check once whether the brokers report all partitions of a new topic with a leader."""
     try:
         views = await admin.describe_on_brokers(name)
         reported = [topic for topic in views if topic is not None]
         if other := next((topic for topic in reported if _has_different_id(topic, topic_id)), None):
             reason = "it has since been deleted and recreated"
-            return Created(other, reason, is_final=True)
+            return CreationStatus(other, reason, is_final=True)
         if len(reported) < len(views):
-            return Created(reported[0] if reported else None, "not all brokers report it yet")
+            return CreationStatus(reported[0] if reported else None, "not all brokers report it yet")
         worst = max(reported, key=lambda topic: (-len(topic.partitions), len(topic.leaderless)))
         if partitions is not None and len(worst.partitions) < partitions:
-            return Created(
+            return CreationStatus(
                 worst, f"the brokers report only {len(worst.partitions)} of {partitions} partitions"
             )
         if worst.leaderless:
             identity = await admin.identity()
-            return Created(worst, _leaderless_reason(worst, identity.brokers))
+            return CreationStatus(worst, _leaderless_reason(worst, identity.brokers))
     except AuthorizationError:
         reason = "you are not authorized to describe the topic (requires Describe)"
-        return Created(None, reason, is_final=True, is_hidden=True)
+        return CreationStatus(None, reason, is_final=True, is_hidden=True)
     except AdapterError as error:
-        return Created(None, f"its state cannot be checked: {error}")
+        return CreationStatus(None, f"its state cannot be checked: {error}")
     admin.confirm(ApiKey.CREATE_TOPICS)
     admin.confirm(ApiKey.CREATE_PARTITIONS)
-    return Created(worst, None, is_final=True)
+    return CreationStatus(worst, None, is_final=True)
 
 
 def _leaderless_reason(topic: TopicDescription, live: Collection[int]) -> str:
@@ -148,15 +148,15 @@ def _leaderless_reason(topic: TopicDescription, live: Collection[int]) -> str:
     shown = ", ".join(map(str, indexes[:10])) + (", …" if len(indexes) > 10 else "")
     holders = {broker for p in topic.partitions if p.index in indexes for broker in p.replicas}
     down = sorted(holders - set(live))
-    cause = f" ({named_brokers(down)} down)" if down else ""
+    cause = f" ({brokers_with_verb(down)} down)" if down else ""
     if len(indexes) == 1:
         return f"partition {shown} has no leader{cause}"
     return f"{len(indexes)} partitions have no leader{cause}: {shown}"
 
 
-async def watch_deleted(
-    admin: AdminClient, name: str, topic_id: bytes | None, holders: Collection[int], patience: Patience
-) -> Deleted:
+async def wait_for_deletion(
+    admin: AdminClient, name: str, topic_id: bytes | None, holders: Collection[int], patience: WaitPolicy
+) -> DeletionStatus:
     """Poll until the topic is gone or the wait times out. `holders` are the brokers that hold its replicas."""
     check = partial(_check_deletion, admin, name, topic_id, holders)
     return await patience.poll_until(check, lambda status: status.is_gone)
@@ -164,32 +164,32 @@ async def watch_deleted(
 
 async def _check_deletion(
     admin: AdminClient, name: str, topic_id: bytes | None, holders: Collection[int]
-) -> Deleted:
+) -> DeletionStatus:
     """Check once whether a topic is gone from the brokers' metadata and, in ZooKeeper mode, fully deleted."""
     try:
         views = [topic for topic in await admin.describe_on_brokers(name) if topic is not None]
         if not all(_has_different_id(topic, topic_id) for topic in views):
-            return Deleted(False, "some brokers still report it")
+            return DeletionStatus(False, "some brokers still report it")
         admin.confirm(ApiKey.DELETE_TOPICS)
         topic = views[0] if views else None
         identity = await admin.identity()
         if identity.mode in (Mode.KRAFT, Mode.MIGRATING) or topic is not None:
-            return Deleted(True, None, successor=topic)
+            return DeletionStatus(True, None, successor=topic)
         is_marked = await admin.is_marked_for_deletion(name)
     except AdapterError as error:
-        return Deleted(False, f"its state cannot be checked: {error}")
+        return DeletionStatus(False, f"its state cannot be checked: {error}")
     if is_marked is None:
         requirement = (
             "ktui needs ZooKeeper access or the Create permission to check that its replicas are gone"
         )
-        return Deleted(False, requirement, is_queued=True)
+        return DeletionStatus(False, requirement, is_queued=True)
     if not is_marked:
-        return Deleted(True, None)
+        return DeletionStatus(True, None)
     down = missing_brokers(holders, identity)
     reason = "the controller has not finished deleting it"
     if down:
-        reason = f"{named_brokers(down)} down, and offline replicas cannot be removed until their broker comes back"
-    return Deleted(False, reason, is_queued=True)
+        reason = f"{brokers_with_verb(down)} down, and offline replicas cannot be removed until their broker comes back"
+    return DeletionStatus(False, reason, is_queued=True)
 
 
 def _has_different_id(topic: TopicDescription, topic_id: bytes | None) -> bool:

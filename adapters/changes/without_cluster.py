@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Any, cast
 
-from ktui.adapters.changes.admin import AdminClient, Identity
-from ktui.adapters.changes.operator import Operator
+from ktui.adapters.changes.admin import AdminClient, ClusterInfo
+from ktui.adapters.changes.operator import ChangeExecutor
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import ConfigError
 
-AskId = Callable[[], Awaitable[str | None]]
+ClusterIdFetcher = Callable[[], Awaitable[str | None]]
 """A function that returns the ID of the underlying Kafka cluster, as a Connect worker reports it."""
 
 
@@ -24,20 +24,22 @@ async def _unknown_cluster_id() -> None:
     return None
 
 
-def operator_without_cluster(target: ConnectionConfig, cluster_id: AskId = _unknown_cluster_id) -> Operator:
+def create_clusterless_executor(
+    target: ConnectionConfig, cluster_id: ClusterIdFetcher = _unknown_cluster_id
+) -> ChangeExecutor:
     """Create an executor that has no Kafka connection, for Schema Registry and Kafka Connect changes."""
-    return Operator(cast(AdminClient, _ClusterlessAdmin(cluster_id)), target)
+    return ChangeExecutor(cast(AdminClient, _ClusterlessAdmin(cluster_id)), target)
 
 
 class _ClusterlessAdmin:
     """A stand-in admin client that provides only the cluster ID, and raises ConfigError for anything else."""
 
-    def __init__(self, cluster_id: AskId) -> None:
+    def __init__(self, cluster_id: ClusterIdFetcher) -> None:
         self._cluster_id = cluster_id
 
-    async def identity(self) -> Identity:
+    async def identity(self) -> ClusterInfo:
         """Return an identity that has the fetched cluster ID and no brokers."""
-        return Identity(await self._cluster_id(), Mode.UNKNOWN, {}, "nobody")
+        return ClusterInfo(await self._cluster_id(), Mode.UNKNOWN, {}, "nobody")
 
     def __getattr__(self, name: str) -> Any:
         raise ConfigError("no cluster specified: use -b HOST:PORT for brokers or -z HOST:PORT for ZooKeeper")

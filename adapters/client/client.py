@@ -13,15 +13,15 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.lanes import lane_for
 from ktui.adapters.client.leaders import LeaderMap, LeaderRequest, unknown_topic
-from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
-from ktui.adapters.client.requests.api_versions import api_versions, mode_of
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.requests.api_versions import api_versions, detect_mode
 from ktui.adapters.client.requests.find_coordinator import find_coordinator
 from ktui.adapters.client.requests.last_write import max_timestamps
 from ktui.adapters.client.requests.list_offsets import list_offsets
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, NamedMetadata
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
-from ktui.adapters.client.requests.offsets.pieces import in_pieces
+from ktui.adapters.client.requests.offsets.pieces import chunk_partitions
 from ktui.adapters.client.retries import (
     BRIEF_RETRY,
     CONTROLLER_MOVED,
@@ -41,16 +41,16 @@ from ktui.adapters.client.types import (
 )
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import partitions as partitions_in
-from ktui.adapters.cluster.topic_names import name_fault
+from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
-    ConnectionBroke,
+    ConnectionLostError,
     NoResponseError,
     ProtocolError,
     RequestError,
 )
-from ktui.adapters.common.steps import in_steps
+from ktui.adapters.common.steps import run_steps
 
 T = TypeVar("T")
 Send: TypeAlias = Callable[[Link], Awaitable[T]]
@@ -120,7 +120,7 @@ class KafkaClient:
         A topic that does not exist has the error code UNKNOWN_TOPIC_OR_PARTITION. No topic is ever auto-created.
         """
         results: dict[str, TopicDescription | RequestError] = {name: unknown_topic(name) for name in names}
-        valid = [name for name in results if name_fault(name) is None]
+        valid = [name for name in results if topic_name_error(name) is None]
         if not valid:
             return results
         link = (
@@ -135,7 +135,7 @@ class KafkaClient:
                 results[topic.name] = TopicDescription(topic.name, topic.id, topic.is_internal, rows)
         for name, code in response.topic_errors.items():
             if code and code not in NO_SUCH_TOPIC and name in results:
-                results[name] = refusal(code, needs=f"Describe on topic {name}")
+                results[name] = error_for_code(code, needs=f"Describe on topic {name}")
         return results
 
     async def describe_topic(
@@ -180,7 +180,7 @@ class KafkaClient:
     async def max_timestamps(
         self, partitions: Iterable[TopicPartition], leaders: LeaderMap | None = None
     ) -> dict[TopicPartition, int | AdapterError | None]:
-        """Return the largest record timestamp of each partition, in ms. The error is NotSupported before Kafka 3.0.
+        """Return the largest record timestamp of each partition, in ms. The error is NotSupportedError before Kafka 3.0.
 
         None means that no record on the leader's disk has a timestamp. Tiered storage may still hold records.
         """
@@ -291,7 +291,7 @@ class KafkaClient:
         is in ZooKeeper mode.
         """
         versions = await before_change(api_versions(self._any_link(Lane.READ)))
-        is_forwarded = mode_of(versions) in (Mode.KRAFT, Mode.MIGRATING)
+        is_forwarded = detect_mode(versions) in (Mode.KRAFT, Mode.MIGRATING)
 
         async def attempt(number: int) -> T:
             """Send the request once: through any broker on the first KRaft attempt, and otherwise to the controller."""
@@ -329,7 +329,7 @@ class KafkaClient:
 
     async def _request_metadata(self, link: Link, topics: Sequence[str]) -> NamedMetadata:
         """Request metadata for these topics, and update the pool's broker addresses from the response."""
-        response = await in_steps(MetadataDecoder().decode_named(await fetch_metadata(link, topics)))
+        response = await run_steps(MetadataDecoder().decode_named(await fetch_metadata(link, topics)))
         self._pool.learn({broker.id: Address(broker.host, broker.port) for broker in response.header.brokers})
         return response
 
@@ -376,7 +376,7 @@ async def before_change(read: Awaitable[T]) -> T:
     """Await a read that precedes a change. A lost response raises NoResponseError, because no change was sent."""
     try:
         return await read
-    except (ConnectionBroke, ProtocolError) as error:
+    except (ConnectionLostError, ProtocolError) as error:
         raise NoResponseError(str(error)) from None
 
 
@@ -405,7 +405,7 @@ async def _list_offsets(
 ) -> dict[TopicPartition, int | AdapterError]:
     """List the offsets of one leader's partitions, in requests of bounded size."""
     results: dict[TopicPartition, int | AdapterError] = {}
-    for piece in in_pieces(led, _OFFSETS_PER_REQUEST):
+    for piece in chunk_partitions(led, _OFFSETS_PER_REQUEST):
         response = await list_offsets(link, dict(piece), at, reads_committed=read_committed)
         for topic, offsets in response.items():
             results |= {(topic, index): offset for index, offset in offsets.items()}

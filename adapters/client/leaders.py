@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, 
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
-from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.retries import RetryPolicy, pause_s
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.partitions import NO_LEADER, Column, column
@@ -72,8 +72,10 @@ class LeaderMap:
         if name in self._errors:
             return self._errors[name]
         if not 0 <= index < len(self._leaders.get(name, ())):
-            return refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, f"Topic {name} has no partition {index}.")
-        return refusal(ErrorCode.LEADER_NOT_AVAILABLE, f"{name}-{index} has no leader")
+            return error_for_code(
+                ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, f"Topic {name} has no partition {index}."
+            )
+        return error_for_code(ErrorCode.LEADER_NOT_AVAILABLE, f"{name}-{index} has no leader")
 
 
 def leader_text(topic: str, leader: int) -> str:
@@ -88,7 +90,7 @@ def unknown_topic(name: str) -> RequestError:
 
 def _permanent_topic_error(message: str) -> RequestError:
     """Return an UNKNOWN_TOPIC_OR_PARTITION error that must not be retried."""
-    error = refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message)
+    error = error_for_code(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message)
     error.is_retriable = False
     return error
 

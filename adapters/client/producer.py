@@ -17,7 +17,7 @@ from ktui.adapters.client.client import KafkaClient, Send, before_change
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.leaders import LeaderMap
-from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.requests import produce as requests
 from ktui.adapters.client.requests.find_coordinator import find_coordinator
 from ktui.adapters.client.requests.internal_topics import uncreatable_message, uncreatable_topics
@@ -28,9 +28,9 @@ from ktui.adapters.cluster.topic_names import TRANSACTION_TOPIC
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
-    ConnectionBroke,
+    ConnectionLostError,
     NoResponseError,
-    NotSupported,
+    NotSupportedError,
     ProtocolError,
     RequestError,
 )
@@ -177,7 +177,7 @@ class Producer:
             return await before_change(
                 self._retry(partial(self._client.on_any_broker, ApiKey.INIT_PRODUCER_ID, send))
             )
-        except (AuthorizationError, NotSupported):
+        except (AuthorizationError, NotSupportedError):
             return NO_PRODUCER_ID  # Before Kafka 2.8, a producer ID requires IdempotentWrite on the cluster.
 
     async def _send_with_retries(self, batches: Sequence[ProducerBatch]) -> None:
@@ -212,7 +212,7 @@ class Producer:
                     results |= await self._send_produce_request(link, group)
                 except AdapterError as error:
                     for batch in group:
-                        batch.may_be_stored |= isinstance(error, ConnectionBroke | ProtocolError)
+                        batch.may_be_stored |= isinstance(error, ConnectionLostError | ProtocolError)
                     return {batch.topic_partition: error for batch in share} | results
             return results
 
@@ -276,7 +276,7 @@ class Producer:
             if code is not None:
                 message = f"{error} (retried for {self._retry_s:g}s)"
                 is_offline = self._leaders.leader(batch.topic_partition) == NO_LEADER
-                batch.error = NoResponseError(message) if is_offline else refusal(code, message)
+                batch.error = NoResponseError(message) if is_offline else error_for_code(code, message)
 
     async def _wait_for_quota(self) -> None:
         """Wait until throttling ends. The broker ignores the connection until then, so a request would time out."""
@@ -315,7 +315,7 @@ class Producer:
 
     async def _no_coordinator_error(self) -> RequestError:
         """Return the error for a missing coordinator. It is final if the transaction log cannot be created."""
-        error = refusal(ErrorCode.COORDINATOR_NOT_AVAILABLE, "no transaction coordinator is available")
+        error = error_for_code(ErrorCode.COORDINATOR_NOT_AVAILABLE, "no transaction coordinator is available")
         with suppress(AdapterError):
             brokers = (await self._client.metadata()).brokers
             for broker in brokers[:1]:
@@ -327,7 +327,7 @@ class Producer:
                 )
                 reasons = await self._client.on_broker(ApiKey.DESCRIBE_CONFIGS, broker.id, find)
                 for topic, reason in reasons.items():
-                    error = refusal(error.code, f"{error}. {uncreatable_message(topic, reason)}")
+                    error = error_for_code(error.code, f"{error}. {uncreatable_message(topic, reason)}")
                     error.is_retriable = False
         return error
 

@@ -6,14 +6,14 @@ import asyncio
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.batches.aborted import Aborted
-from ktui.adapters.client.batches.walk import RecordBatch, walk
+from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
+from ktui.adapters.client.batches.walk import RecordBatch, parse_batches
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.leaders import LeaderMap, unknown_topic
 from ktui.adapters.client.protocol.error_codes import ErrorCode, ThrottledError
-from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, needs_read
+from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, fetch_error
 from ktui.adapters.client.requests.fetch_wire import (
     FetchedPartition,
     FetchOptions,
@@ -224,12 +224,12 @@ class PartitionReader:
         if part.error == ErrorCode.OFFSET_OUT_OF_RANGE:
             return OffsetOutOfRangeError(self.topic.name, part.partition, offset)
         if part.error:
-            return needs_read(self.topic.name, part.error)
+            return fetch_error(self.topic.name, part.error)
         try:
-            batches = walk(data, part.start, part.end)
+            batches = parse_batches(data, part.start, part.end)
         except ProtocolError as error:
             return error
-        aborted = Aborted(part.aborted if self._read_committed else ())
+        aborted = AbortedTransactionFilter(part.aborted if self._read_committed else ())
         visible = [batch for batch in batches if not aborted.hides(batch)]
         end = part.last_stable if self._read_committed and part.last_stable >= 0 else part.high_watermark
         return RecordSet(offset, data, batches, visible, part, end)

@@ -9,9 +9,9 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import (
     AdapterError,
-    ConnectFailed,
-    ConnectionBroke,
-    LoginRefused,
+    AuthenticationError,
+    ConnectError,
+    ConnectionLostError,
     NoResponseError,
     RequestError,
 )
@@ -52,14 +52,16 @@ def pause_s(attempt: int) -> float:
 
 def was_not_sent(error: AdapterError) -> bool:
     """Return whether the request failed for a temporary reason before it reached a broker."""
-    if isinstance(error, ConnectionBroke | LoginRefused) or not error.is_retriable:
+    if isinstance(error, ConnectionLostError | AuthenticationError) or not error.is_retriable:
         return False
-    return isinstance(error, ConnectFailed | NoResponseError)
+    return isinstance(error, ConnectError | NoResponseError)
 
 
 def may_repeat_read(error: AdapterError) -> bool:
     """Return whether a read that failed with this error may succeed when it is sent again."""
-    return was_not_sent(error) or (isinstance(error, RequestError | ConnectionBroke) and error.is_retriable)
+    return was_not_sent(error) or (
+        isinstance(error, RequestError | ConnectionLostError) and error.is_retriable
+    )
 
 
 def was_rejected(response: object, codes: frozenset[int]) -> bool:

@@ -13,7 +13,7 @@ from ktui.aliases import method_aliases
 _DOWN_STATES: Final = {BrokerState.MISSING, BrokerState.FENCED}
 
 
-def as_seen_by_us(logged: Sequence[Broker], polled: Sequence[Broker] | None) -> tuple[Broker, ...]:
+def merge_polled_brokers(logged: Sequence[Broker], polled: Sequence[Broker] | None) -> tuple[Broker, ...]:
     """Merge the polled brokers into those from the metadata log.
 
     Only polling reveals the address of the listener that ktui uses, and whether a fenced broker still responds.

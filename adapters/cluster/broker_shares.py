@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TypeAlias
 
-from ktui.adapters.cluster.partitions import Column, column, joined_columns, row_columns
-from ktui.adapters.cluster.replica_sets import preferred_of, replicas_of
+from ktui.adapters.cluster.partitions import Column, changed_row_columns, column, joined_columns
+from ktui.adapters.cluster.replica_sets import lookup_replicas, preferred_leader_id
 from ktui.frozen import frozen
 
 
@@ -27,10 +27,10 @@ class BrokerShare:
 
 Shares: TypeAlias = Mapping[int, BrokerShare]
 """The counts by broker ID, for every broker that is a leader, a replica or an in-sync replica."""
-NOTHING = BrokerShare()
+EMPTY_SHARE = BrokerShare()
 
 
-def shares_of(groups: Iterable[tuple[Sequence[bytes], bool]]) -> Shares:
+def count_broker_shares(groups: Iterable[tuple[Sequence[bytes], bool]]) -> Shares:
     """Count the leaders, replicas and in-sync replicas on each broker.
 
     Each group holds a few hundred partition tables, which are counted in one call. Its flag is True if all
@@ -50,7 +50,7 @@ def in_sync_counts(groups: Iterable[Sequence[bytes]]) -> Mapping[int, int]:
     return _count_by_broker(isrs)
 
 
-def shares_after(before: Shares, steps: Iterable[tuple[bytes, bytes, bytes | None]]) -> Shares:
+def update_broker_shares(before: Shares, steps: Iterable[tuple[bytes, bytes, bytes | None]]) -> Shares:
     """Return the per-broker counts after applying changes to partition tables.
 
     Each step holds the old table, the new table and the packed rows that differ, or None if those are unknown.
@@ -92,12 +92,12 @@ class _ShareDelta:
     def apply_to(self, before: Shares) -> Shares:
         """Return `before` with the accumulated changes applied. Brokers that hold nothing are omitted."""
         for number, occurrences in self._healthy.items():
-            self._leaders[preferred_of(number)] += occurrences
+            self._leaders[preferred_leader_id(number)] += occurrences
         self._replicas.update(self._healthy)
         self._isrs.update(self._healthy)
         if not (self._rows or self._leaders or self._isrs):
             return before
-        _, leader, _, isr, leader_now, _, isr_now, _ = row_columns(self._rows)
+        _, leader, _, isr, leader_now, _, isr_now, _ = changed_row_columns(self._rows)
         for counter, was, now in ((self._leaders, leader, leader_now), (self._isrs, isr, isr_now)):
             counter.subtract(Counter(was))
             counter.update(now)
@@ -105,8 +105,8 @@ class _ShareDelta:
         after = dict(before)
         for broker in {b for b in self._leaders if b >= 0} | replicas.keys() | in_sync.keys():
             step = BrokerShare(self._leaders[broker], replicas[broker], in_sync[broker])
-            share = after.get(broker, NOTHING) + step
-            if share == NOTHING:
+            share = after.get(broker, EMPTY_SHARE) + step
+            if share == EMPTY_SHARE:
                 after.pop(broker, None)
             else:
                 after[broker] = share
@@ -121,6 +121,6 @@ def _count_by_broker(sets: Mapping[int, int]) -> Counter[int]:
     members: Counter[int] = Counter()
     for number, occurrences in sets.items():
         if occurrences:
-            for broker in replicas_of(number):
+            for broker in lookup_replicas(number):
                 members[broker] += occurrences
     return members

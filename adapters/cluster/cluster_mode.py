@@ -15,7 +15,7 @@ from ktui.aliases import method_aliases
 
 @method_aliases(told="to_events")
 @dataclass(slots=True)
-class KindsTold:
+class ClusterModeTracker:
     """A tracker of the cluster ID, mode and migration state that each source last reported."""
 
     _modes: dict[SourceName, Mode] = field(default_factory=dict)

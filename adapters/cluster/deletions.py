@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
-from ktui.adapters.cluster.replica_sets import replicas_of
+from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
 from ktui.frozen import frozen
 
 
 @frozen
-class Obstacles:
+class DeletionBlockers:
     """The conditions that block a topic's deletion. It is falsy if there are none and the controller can proceed."""
 
     brokers: tuple[int, ...] = ()
@@ -27,11 +27,11 @@ class Obstacles:
         return bool(self.brokers or self.moving or self.has_no_controller)
 
 
-def obstacles(topic: Topic, snapshot: ClusterSnapshot) -> Obstacles:
+def find_deletion_blockers(topic: Topic, snapshot: ClusterSnapshot) -> DeletionBlockers:
     """Return the conditions that block the deletion of a topic that is marked for deletion."""
     down: tuple[int, ...] = ()
     if snapshot.brokers_loaded:
         up = {broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP}
         sets = set(column(topic.table, Column.REPLICAS))
-        down = tuple(sorted({broker for number in sets for broker in replicas_of(number)} - up))
-    return Obstacles(down, tuple(topic.moving), snapshot.has_no_controller)
+        down = tuple(sorted({broker for number in sets for broker in lookup_replicas(number)} - up))
+    return DeletionBlockers(down, tuple(topic.moving), snapshot.has_no_controller)

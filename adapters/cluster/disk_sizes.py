@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from ktui.adapters.cluster.disks.copies import MoveProgress
+from ktui.adapters.cluster.disks.copies import ReassignmentProgressTracker
 from ktui.adapters.cluster.disks.growth import DiskGrowth
 from ktui.adapters.cluster.events import LogDirsObserved
-from ktui.adapters.cluster.model import DirectoryUse, Sizes
+from ktui.adapters.cluster.model import DiskSizes, LogDirUsage
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic, TopicMap, changed_topics
 from ktui.adapters.common.yield_to_screen import ScreenPriority
@@ -21,14 +21,14 @@ class SizeStore:
     """A store of each broker's latest log directory sizes. A topic's size is the sum of its leader replicas."""
 
     screen: ScreenPriority = field(default_factory=ScreenPriority)
-    _current: Sizes = field(default_factory=Sizes)
+    _current: DiskSizes = field(default_factory=DiskSizes)
     _replicas: dict[int, Mapping[str, Mapping[int, int]]] = field(default_factory=dict)
     _by_broker: dict[int, int] = field(default_factory=dict)
-    _directories: dict[int, tuple[DirectoryUse, ...]] = field(default_factory=dict)
+    _directories: dict[int, tuple[LogDirUsage, ...]] = field(default_factory=dict)
     _reported_at: dict[int, float] = field(default_factory=dict)
     """The time of each broker's last report, in seconds since the epoch."""
     _growth: DiskGrowth = field(default_factory=DiskGrowth)
-    _moves: MoveProgress = field(default_factory=MoveProgress)
+    _moves: ReassignmentProgressTracker = field(default_factory=ReassignmentProgressTracker)
     _is_dirty: bool = False
     _topics: TopicMap = field(default_factory=TopicMap)
     """The topics for which totals were last computed, where the brokers reported enough to do so."""
@@ -43,15 +43,15 @@ class SizeStore:
         )
         self._is_dirty = True
 
-    def latest_reports(self) -> dict[int, tuple[tuple[DirectoryUse, ...], Mapping[str, Mapping[int, int]]]]:
+    def latest_reports(self) -> dict[int, tuple[tuple[LogDirUsage, ...], Mapping[str, Mapping[int, int]]]]:
         """Return the latest log directories and replica sizes of each broker."""
         return {broker: (self._directories[broker], sizes) for broker, sizes in self._replicas.items()}
 
-    def follow(self, topics: TopicMap) -> Sizes:
+    def follow(self, topics: TopicMap) -> DiskSizes:
         """Return the current sizes. The same object is returned until a broker reports new sizes or the topics
         change.
         """
-        directories: Mapping[int, tuple[DirectoryUse, ...]]
+        directories: Mapping[int, tuple[LogDirUsage, ...]]
         by_topic: Mapping[str, int]
         stuck_moves = self._current.stuck_moves
         if self._is_dirty:
@@ -72,7 +72,7 @@ class SizeStore:
         found = (by_topic, directories, stuck_moves, dict(self._replicas))
         if found != (previous.by_topic, previous.directories, previous.stuck_moves, previous.replicas):
             by_broker = {broker: size for broker, size in self._by_broker.items() if self._replicas[broker]}
-            self._current = Sizes(previous.revision + 1, *found, by_broker)
+            self._current = DiskSizes(previous.revision + 1, *found, by_broker)
         return self._current
 
     def _update_topic_sizes(self, topics: TopicMap) -> Mapping[str, int]:

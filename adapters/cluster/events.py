@@ -12,15 +12,15 @@ from typing import Final
 
 from ktui.adapters.cluster.elections import CandidatesByTopic
 from ktui.adapters.cluster.model import (
-    AskedController,
     Broker,
     Controller,
-    DirectoryUse,
+    ControllerProbe,
+    LogDirUsage,
     Migration,
     Mode,
     Quorum,
 )
-from ktui.adapters.cluster.partitions import Partition, TableStep
+from ktui.adapters.cluster.partitions import Partition, TableDelta
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.frozen import frozen
 
@@ -49,7 +49,7 @@ class Stamp:
     """Events with the same batch happened together."""
 
 
-class Standing(Enum):
+class HealthHint(Enum):
     """A hint about a topic's health that a source notes while parsing, so that the partitions need no second scan."""
 
     WELL = "every partition has all replicas in sync and its preferred leader"
@@ -67,7 +67,7 @@ class TopicState:
     moving: tuple[int, ...] | None = None
     """The partitions being reassigned, or None if this source does not know, which keeps the previous value."""
     is_deleting: bool = False
-    standing: Standing | None = field(default=None, compare=False)
+    standing: HealthHint | None = field(default=None, compare=False)
     """The health hint, or None if neither hint applies or the source did not check."""
 
 
@@ -94,7 +94,7 @@ class TopicsReplaced:
     """Whether the source has now reported every topic in the cluster."""
     unclean: Sequence[tuple[str, int]] = ()
     """The partitions that had an unclean leader election, if the source reports this explicitly."""
-    steps: Sequence[TableStep | None] = field(default=(), compare=False)
+    steps: Sequence[TableDelta | None] = field(default=(), compare=False)
     """The difference between each topic's table and the one reported before, if known. It is not recorded."""
     by_rights: Collection[str] = ()
     """The topics that only appeared or disappeared because the Describe permission was granted or revoked."""
@@ -206,7 +206,7 @@ class ControllersAsked:
     """An event with the result of querying each known controller directly, sent while the quorum is unhealthy."""
 
     stamp: Stamp
-    controllers: tuple[AskedController, ...]
+    controllers: tuple[ControllerProbe, ...]
 
 
 @frozen
@@ -215,7 +215,7 @@ class LogDirsObserved:
 
     stamp: Stamp
     broker: int
-    directories: tuple[DirectoryUse, ...]
+    directories: tuple[LogDirUsage, ...]
     replica_bytes: Mapping[str, Mapping[int, int]]
 
 

@@ -16,13 +16,13 @@ from ktui.adapters.cluster.partitions import (
     Column,
     Partition,
     column,
-    count,
+    count_partitions,
+    difference_mask,
     joined_columns,
-    marked_where_differing,
     raw_column,
-    rows_in,
+    unpack_changed_rows,
 )
-from ktui.adapters.cluster.replica_sets import all_preferred, replicas_of
+from ktui.adapters.cluster.replica_sets import lookup_replicas, preferred_leader_column
 from ktui.frozen import frozen
 
 
@@ -36,11 +36,11 @@ class PartitionClass(StrEnum):
     OK = "ok"
 
 
-SEVERITY = tuple(PartitionClass)
+CLASSES_WORST_FIRST = tuple(PartitionClass)
 
 
 @frozen
-class Health:
+class PartitionHealth:
     """The number of partitions in each health state.
 
     `offline`, `under_min_isr` and `at_min_isr` are mutually exclusive. The other counts can overlap with them.
@@ -82,31 +82,33 @@ class Health:
         }.get(which, 0)
 
 
-ALL_WELL = Health()
-_GET_COUNTS = attrgetter(*(field.name for field in fields(Health)))
+ALL_HEALTHY = PartitionHealth()
+_GET_COUNTS = attrgetter(*(field.name for field in fields(PartitionHealth)))
 _MAX_CACHE_ENTRIES = 65_536
 _BATCH_PARTITIONS = 5_000
 """The number of partitions classified in one batch, during which other threads have to wait."""
 _COUNT_BITS = 32
 _COUNT_MASK = (1 << _COUNT_BITS) - 1
-_FIELD_COUNT = len(fields(Health))
+_FIELD_COUNT = len(fields(PartitionHealth))
 
 
 @lru_cache(maxsize=4096)
-def _pack_health(health: Health) -> int:
+def _pack_health(health: PartitionHealth) -> int:
     """Pack all health counts into one integer, so that they can be added and subtracted in one operation."""
     return sum(count << _COUNT_BITS * position for position, count in enumerate(_GET_COUNTS(health)))
 
 
 @lru_cache(maxsize=4096)
-def _unpack_health(number: int) -> Health:
+def _unpack_health(number: int) -> PartitionHealth:
     """Unpack an integer into health counts. The result is cached, because many topics have the same counts."""
     if not number:
-        return ALL_WELL
-    return Health(*(number >> _COUNT_BITS * position & _COUNT_MASK for position in range(_FIELD_COUNT)))
+        return ALL_HEALTHY
+    return PartitionHealth(
+        *(number >> _COUNT_BITS * position & _COUNT_MASK for position in range(_FIELD_COUNT))
+    )
 
 
-def classify(partition: Partition, min_isr: int | None, is_strict: bool = False) -> PartitionClass:
+def classify_partition(partition: Partition, min_isr: int | None, is_strict: bool = False) -> PartitionClass:
     """Return the health class of a partition. `min_isr` is None if it is unknown.
 
     See `TopicSettings` for `is_strict`. `Topic.class_of` supplies both arguments.
@@ -126,11 +128,11 @@ def _classify_by_isr(in_sync: int, replicas: int, min_isr: int | None, is_strict
     return PartitionClass.AT_MIN_ISR if in_sync == effective else PartitionClass.UNDER_REPLICATED
 
 
-Kind: TypeAlias = tuple[int, int, int]
+PartitionHealthKey: TypeAlias = tuple[int, int, int]
 """The values that determine a partition's class: its leader, and the interned numbers of its replicas and ISR."""
 
 
-class _PackedHealthCache(dict[Kind, int]):
+class _PackedHealthCache(dict[PartitionHealthKey, int]):
     """A cache of the packed health counts of a single partition, keyed by its leader, replicas and ISR.
 
     A cluster has few distinct keys.
@@ -141,7 +143,7 @@ class _PackedHealthCache(dict[Kind, int]):
         self._min_isr = min_isr
         self._is_strict = is_strict
 
-    def __missing__(self, key: Kind) -> int:
+    def __missing__(self, key: PartitionHealthKey) -> int:
         if len(self) >= _MAX_CACHE_ENTRIES:
             self.clear()
         counts = self[key] = _packed_partition_health(*key, self._min_isr, self._is_strict)
@@ -157,14 +159,14 @@ def _packed_partition_health(
 ) -> int:
     """Return the packed health counts that a single partition contributes."""
     if leader < NO_LEADER:
-        return _pack_health(Health(not_loaded=1))
-    replicas, isr = replicas_of(replicas_number), replicas_of(isr_number)
+        return _pack_health(PartitionHealth(not_loaded=1))
+    replicas, isr = lookup_replicas(replicas_number), lookup_replicas(isr_number)
     is_under_replicated = len(isr) < len(replicas)
     partition_class = PartitionClass.OFFLINE
     if leader != NO_LEADER:
         partition_class = _classify_by_isr(len(isr), len(replicas), min_isr, is_strict)
     return _pack_health(
-        Health(
+        PartitionHealth(
             offline=int(partition_class is PartitionClass.OFFLINE),
             under_min_isr=int(partition_class is PartitionClass.UNDER_MIN_ISR),
             at_min_isr=int(partition_class is PartitionClass.AT_MIN_ISR),
@@ -177,9 +179,9 @@ def _packed_partition_health(
     )
 
 
-def _health_keys(table: bytes) -> Iterator[Kind]:
+def _health_keys(table: bytes) -> Iterator[PartitionHealthKey]:
     """Return the leader, replica set number and ISR number of each partition in the table."""
-    rows, values = count(table), memoryview(table).cast("i").tolist()
+    rows, values = count_partitions(table), memoryview(table).cast("i").tolist()
     leaders, replicas, isr = (Column.LEADER * rows, Column.REPLICAS * rows, Column.ISR * rows)
     return zip(
         values[leaders : leaders + rows],
@@ -189,15 +191,19 @@ def _health_keys(table: bytes) -> Iterator[Kind]:
     )
 
 
-def health_of(table: bytes, min_isr: int | None, moving: int = 0, is_strict: bool = False) -> Health:
-    """Return the health counts of a partition table, or the shared `ALL_WELL` object if all counts are zero."""
-    total = _pack_health(Health(moving=moving)) if moving else 0
+def compute_health(
+    table: bytes, min_isr: int | None, moving: int = 0, is_strict: bool = False
+) -> PartitionHealth:
+    """Return the health counts of a partition table, or the shared `ALL_HEALTHY` object if all counts are zero."""
+    total = _pack_health(PartitionHealth(moving=moving)) if moving else 0
     if is_strict or not _is_trivially_healthy(table):
         total += sum(map(_health_cache(min_isr, is_strict).__getitem__, _health_keys(table)))
     return _unpack_health(total)
 
 
-def healths_of(tables: Sequence[bytes], min_isr: int | None, is_strict: bool = False) -> Iterator[Health]:
+def compute_health_batch(
+    tables: Sequence[bytes], min_isr: int | None, is_strict: bool = False
+) -> Iterator[PartitionHealth]:
     """Yield the health counts of each table, for tables with the same min ISR.
 
     A few thousand partitions are classified at a time.
@@ -206,25 +212,29 @@ def healths_of(tables: Sequence[bytes], min_isr: int | None, is_strict: bool = F
     rows = 0
     for table in tables:
         group.append(table)
-        rows += count(table)
+        rows += count_partitions(table)
         if rows >= _BATCH_PARTITIONS:
             yield from _classify_batch(group, min_isr, is_strict)
             group, rows = [], 0
     yield from _classify_batch(group, min_isr, is_strict)
 
 
-def _classify_batch(tables: Sequence[bytes], min_isr: int | None, is_strict: bool) -> Iterable[Health]:
+def _classify_batch(
+    tables: Sequence[bytes], min_isr: int | None, is_strict: bool
+) -> Iterable[PartitionHealth]:
     """Return the health counts of each table, classifying all their partitions in one pass."""
-    marks, keys = kinds_to_judge(tables, is_strict=is_strict)
+    marks, keys = select_partitions_to_classify(tables, is_strict=is_strict)
     if not any(marks):
-        return repeat(ALL_WELL, len(tables))
+        return repeat(ALL_HEALTHY, len(tables))
     counts = map(_health_cache(min_isr, is_strict).__getitem__, keys)
-    ends = list(accumulate(map(count, tables)))
+    ends = list(accumulate(map(count_partitions, tables)))
     pieces = [marks[start:end] for start, end in zip((0, *ends), ends, strict=False)]
     return [_unpack_health(sum(islice(counts, len(piece) - piece.count(0)))) for piece in pieces]
 
 
-def kinds_to_judge(tables: Sequence[bytes], *, is_strict: bool) -> tuple[bytes, Iterator[Kind]]:
+def select_partitions_to_classify(
+    tables: Sequence[bytes], *, is_strict: bool
+) -> tuple[bytes, Iterator[PartitionHealthKey]]:
     """Return a mask of the partitions that need classifying, and the leader, replicas and ISR of each of them.
 
     The mask has one byte per partition. It is 0 if the ISR equals the replica list, in the same order, and the
@@ -235,7 +245,7 @@ def kinds_to_judge(tables: Sequence[bytes], *, is_strict: bool) -> tuple[bytes, 
     )
     if is_strict:
         return b"\1" * len(leaders), zip(leaders, replicas, isr, strict=True)
-    marks = marked_where_differing(len(leaders), (replicas, isr), (leaders, all_preferred(replicas)))
+    marks = difference_mask(len(leaders), (replicas, isr), (leaders, preferred_leader_column(replicas)))
     if 2 * marks.count(0) < len(marks):
         return marks, compress(zip(leaders, replicas, isr, strict=True), marks)
     indexes = list(compress(range(len(marks)), marks))
@@ -243,36 +253,40 @@ def kinds_to_judge(tables: Sequence[bytes], *, is_strict: bool) -> tuple[bytes, 
     return marks, keys
 
 
-def health_after(before: Health, rows: bytes, min_isr: int | None, is_strict: bool = False) -> Health:
+def update_health(
+    before: PartitionHealth, rows: bytes, min_isr: int | None, is_strict: bool = False
+) -> PartitionHealth:
     """Return a topic's health counts after applying the changed partition rows to `before`."""
     step, cache = 0, _health_cache(min_isr, is_strict)
-    for _, leader, _, isr, leader_now, _, isr_now, replicas in rows_in(rows):
+    for _, leader, _, isr, leader_now, _, isr_now, replicas in unpack_changed_rows(rows):
         step += cache[leader_now, replicas, isr_now] - cache[leader, replicas, isr]
     if not step:
         return before
-    return _unpack_health(step if before is ALL_WELL else _pack_health(before) + step)
+    return _unpack_health(step if before is ALL_HEALTHY else _pack_health(before) + step)
 
 
 def _is_trivially_healthy(table: bytes) -> bool:
     """Return whether every ISR equals its replica list, in the same order, and every leader is the preferred one."""
     if raw_column(table, Column.REPLICAS) != raw_column(table, Column.ISR):
         return False
-    return all_preferred(column(table, Column.REPLICAS)) == raw_column(table, Column.LEADER)
+    return preferred_leader_column(column(table, Column.REPLICAS)) == raw_column(table, Column.LEADER)
 
 
-def health_in_all(parts: Iterable[Health]) -> Health:
-    """Return the sum of the health counts, or `ALL_WELL` if all are zero."""
+def sum_health(parts: Iterable[PartitionHealth]) -> PartitionHealth:
+    """Return the sum of the health counts, or `ALL_HEALTHY` if all are zero."""
     return _unpack_health(_packed_sum(parts))
 
 
-def health_with(before: Health, gone: Iterable[Health], come: Iterable[Health]) -> Health:
+def adjust_health(
+    before: PartitionHealth, gone: Iterable[PartitionHealth], come: Iterable[PartitionHealth]
+) -> PartitionHealth:
     """Return `before` minus the counts in `gone`, plus the counts in `come`."""
     return _unpack_health(_pack_health(before) - _packed_sum(gone) + _packed_sum(come))
 
 
-def _packed_sum(parts: Iterable[Health]) -> int:
+def _packed_sum(parts: Iterable[PartitionHealth]) -> int:
     """Return the sum of the health counts as a packed integer."""
-    troubled = [part for part in parts if part is not ALL_WELL]
+    troubled = [part for part in parts if part is not ALL_HEALTHY]
     by_identity = {id(part): part for part in troubled}
     return sum(
         _pack_health(by_identity[key]) * occurrences
@@ -281,7 +295,7 @@ def _packed_sum(parts: Iterable[Health]) -> int:
 
 
 @lru_cache(maxsize=65536)
-def class_by_numbers(
+def classify_by_numbers(
     leader: int, replicas_number: int, isr_number: int, min_isr: int | None, is_strict: bool
 ) -> PartitionClass:
     """Return a partition's health class from its raw column values. A partition that is not loaded counts as OK."""
@@ -290,15 +304,15 @@ def class_by_numbers(
     if leader == NO_LEADER:
         return PartitionClass.OFFLINE
     return _classify_by_isr(
-        len(replicas_of(isr_number)), len(replicas_of(replicas_number)), min_isr, is_strict
+        len(lookup_replicas(isr_number)), len(lookup_replicas(replicas_number)), min_isr, is_strict
     )
 
 
-def troubles(
+def unhealthy_partitions(
     table: bytes, min_isr: int | None, is_strict: bool = False
 ) -> Iterator[tuple[int, PartitionClass]]:
     """Yield the index and class of each loaded partition that is not OK. `Topic.troubles` supplies the settings."""
     for index, key in enumerate(_health_keys(table)):
-        partition_class = class_by_numbers(*key, min_isr, is_strict)
+        partition_class = classify_by_numbers(*key, min_isr, is_strict)
         if partition_class is not PartitionClass.OK:
             yield index, partition_class

@@ -14,7 +14,7 @@ _FIRST_LENIENT_RELEASE: Final = (3, 7)
 _RELEASE_PATTERN: Final = re.compile(r"(\d+)\.(\d+)")
 
 
-def is_strict(release: str | None) -> bool:
+def has_strict_min_isr(release: str | None) -> bool:
     """Return whether brokers of this release reject acks=all writes if min.insync.replicas exceeds the replica count.
 
     `release` has the format of `Broker.version`. An unknown release is not strict.
@@ -25,9 +25,9 @@ def is_strict(release: str | None) -> bool:
     return bool(numbers) and tuple(map(int, numbers[-1])) < _FIRST_LENIENT_RELEASE
 
 
-def any_strict(releases: Iterable[str | None]) -> bool:
+def any_strict_min_isr(releases: Iterable[str | None]) -> bool:
     """Return whether any of these releases enforces a min.insync.replicas above the replica count.
 
     During an upgrade any broker may be the leader, so the oldest release decides.
     """
-    return any(map(is_strict, releases))
+    return any(map(has_strict_min_isr, releases))

@@ -1,7 +1,7 @@
 """Defines the immutable model of a cluster's metadata, using only the standard library.
 
 Fields named `…_at` or `since` are in seconds since the epoch, by this machine's clock. An unknown value is
-None, never 0, and a `Fault` gives the reason.
+None, never 0, and a `ReadFailure` gives the reason.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
-from ktui.adapters.cluster.min_isr import any_strict
+from ktui.adapters.cluster.min_isr import any_strict_min_isr
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.frozen import frozen
 
@@ -99,7 +99,7 @@ class Quorum:
 
 
 @frozen
-class AskedController:
+class ControllerProbe:
     """The result of querying one KRaft controller directly, which is done while the quorum is unhealthy."""
 
     id: int | None
@@ -133,9 +133,9 @@ class Migration:
     """The brokers that are registered in ZooKeeper. The others already run in KRaft mode."""
 
 
-NONE_TOLD: Final = ("topic list", "cluster")
+NO_TOPICS_RETURNED: Final = ("topic list", "cluster")
 """The `what` and `where` of the failure reported when no topics are listed and the principal may lack permissions."""
-HIDDEN: Final = ("hidden topics", "cluster")
+HIDDEN_TOPICS: Final = ("hidden topics", "cluster")
 """The `what` and `where` of the failure reported when the principal is not allowed to describe some topics."""
 NO_BROKER: Final = ("brokers", "cluster")
 """The `what` and `where` of the failure reported when no broker responds."""
@@ -148,7 +148,7 @@ CLUSTER_MISMATCH: Final = "cluster mismatch"
 """The `what` of the failure reported when an address leads to another cluster. Its `where` is that address."""
 NO_ZOOKEEPER: Final = ("connection", "zookeeper")
 """The `what` and `where` of the failure reported when ZooKeeper does not respond."""
-ZOOKEEPER_IS_SILENT: Final = "ZooKeeper is not responding; "
+ZOOKEEPER_NOT_RESPONDING: Final = "ZooKeeper is not responding; "
 """The prefix of the `NO_ZOOKEEPER` failure's reason if ZooKeeper has responded before."""
 MIN_ISR: Final = "min.insync.replicas"
 """The `what` of the failure reported when topic configs cannot be read."""
@@ -169,7 +169,7 @@ OWN_CERTIFICATE: Final = "of this client"
 
 
 @frozen
-class Fault:
+class ReadFailure:
     """A failure to read part of the cluster's state, or a warning about an upcoming one.
 
     `what` names the data and `where` names the node or scope. Together they identify the failure.
@@ -188,7 +188,7 @@ class Fault:
 
 
 @frozen
-class DirectoryUse:
+class LogDirUsage:
     """The disk usage of a broker's log directory. Volume sizes are in bytes, or None if the broker does not
     report them.
     """
@@ -203,13 +203,13 @@ class DirectoryUse:
 
 
 @frozen(eq=False)
-class Sizes:
+class DiskSizes:
     """The sizes on disk of topics, replicas and brokers, stored separately because they change independently."""
 
     revision: int = 0
     by_topic: Mapping[str, int] = field(default_factory=dict)
     """The total bytes of each topic's leader replicas. A topic is absent while any of their sizes is unknown."""
-    directories: Mapping[int, tuple[DirectoryUse, ...]] = field(default_factory=dict)
+    directories: Mapping[int, tuple[LogDirUsage, ...]] = field(default_factory=dict)
     """The log directories by broker ID. A broker that could not be queried is absent."""
     stuck_moves: Mapping[str, float] = field(default_factory=dict)
     """The topics whose reassignment has stalled, with the time of their last progress."""
@@ -240,7 +240,7 @@ class ClusterSnapshot:
     has_no_controller: bool = False
     """Whether the cluster is known to have no controller, as opposed to the controller being unknown."""
     quorum: Quorum | None = None
-    controllers: tuple[AskedController, ...] = ()
+    controllers: tuple[ControllerProbe, ...] = ()
     """Each controller's own response from when the quorum was last unhealthy, sorted by ID.
 
     While the quorum is healthy, its leader reports on all controllers.
@@ -255,8 +255,8 @@ class ClusterSnapshot:
     brokers_loaded: bool = False
     is_partial: bool = False
     """Whether a command timed out before everything was read. `faults` names the missing parts."""
-    sizes: Sizes = field(default_factory=Sizes)
-    faults: tuple[Fault, ...] = ()
+    sizes: DiskSizes = field(default_factory=DiskSizes)
+    faults: tuple[ReadFailure, ...] = ()
     problem_since: Mapping[tuple[str, int], float] = field(default_factory=dict)
     """The time when each unhealthy partition was first seen in its current class."""
     leader_candidates: CandidatesByTopic = field(default_factory=dict)
@@ -270,12 +270,14 @@ class ClusterSnapshot:
     @property
     def sees_no_topic(self) -> bool:
         """Return whether no topics are visible, possibly because of missing permissions."""
-        return not len(self.topics) and any((fault.what, fault.where) == NONE_TOLD for fault in self.faults)
+        return not len(self.topics) and any(
+            (fault.what, fault.where) == NO_TOPICS_RETURNED for fault in self.faults
+        )
 
     @property
     def hides_topics(self) -> bool:
         """Return whether some topics are hidden from the principal, which makes all topic counts incomplete."""
-        return any((fault.what, fault.where) == HIDDEN for fault in self.faults)
+        return any((fault.what, fault.where) == HIDDEN_TOPICS for fault in self.faults)
 
     @property
     def is_unanswered(self) -> bool:
@@ -283,7 +285,7 @@ class ClusterSnapshot:
         return any((fault.what, fault.where) == NO_BROKER and fault.blocks for fault in self.faults)
 
     @property
-    def listener_fault(self) -> Fault | None:
+    def listener_fault(self) -> ReadFailure | None:
         """Return the failure reported when only the bootstrap address responds, or None if there is none."""
         found = (fault for fault in self.faults if (fault.what, fault.where) == UNREACHABLE_LISTENERS)
         return None if self.is_unanswered else next(found, None)
@@ -305,7 +307,7 @@ class ClusterSnapshot:
         A full ISR proves that a partition is neither, unless a broker may require more replicas than there are.
         """
         is_unread = any(fault.what == MIN_ISR for fault in self.faults)
-        if is_unread and any_strict(broker.version for broker in self.brokers):
+        if is_unread and any_strict_min_isr(broker.version for broker in self.brokers):
             return False
         return not (self.topics.health.unjudged or self.topics.health.without_replicas)
 
@@ -328,12 +330,12 @@ _COMPARED_BY_VALUE: Final = (
 _COMPARED_BY_IDENTITY: Final = ("topics", "sizes", "problem_since")
 
 
-def is_same(one: ClusterSnapshot, other: ClusterSnapshot) -> bool:
+def is_same_snapshot(one: ClusterSnapshot, other: ClusterSnapshot) -> bool:
     """Return whether two snapshots describe the same cluster state."""
-    return one.quorum == other.quorum and is_same_but_quorum(one, other)
+    return one.quorum == other.quorum and is_same_except_quorum(one, other)
 
 
-def is_same_but_quorum(one: ClusterSnapshot, other: ClusterSnapshot) -> bool:
+def is_same_except_quorum(one: ClusterSnapshot, other: ClusterSnapshot) -> bool:
     """Return whether two snapshots are the same apart from the quorum, whose log offsets grow constantly."""
     return all(getattr(one, name) is getattr(other, name) for name in _COMPARED_BY_IDENTITY) and all(
         getattr(one, name) == getattr(other, name) for name in _COMPARED_BY_VALUE

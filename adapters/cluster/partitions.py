@@ -14,7 +14,12 @@ from itertools import chain, compress
 from operator import lt
 from typing import Final, NamedTuple, TypeAlias, get_args
 
-from ktui.adapters.cluster.replica_sets import EMPTY, NOT_TOLD, number_of, replicas_of
+from ktui.adapters.cluster.replica_sets import (
+    EMPTY_REPLICA_SET,
+    UNREPORTED_REPLICA_SET,
+    intern_replicas,
+    lookup_replicas,
+)
 from ktui.frozen import frozen
 
 NO_LEADER: Final = -1
@@ -71,36 +76,36 @@ class Partition:
         return self.leader != NOT_LOADED
 
 
-def pack(columns: Sequence[array[int]]) -> bytes:
+def pack_table(columns: Sequence[array[int]]) -> bytes:
     """Join six columns into a partition table. They must be equally long `array('i')` objects, in `Column` order."""
     return b"".join(column.tobytes() for column in columns)
 
 
-def table_of(partitions: Iterable[Partition]) -> bytes:
+def build_table(partitions: Iterable[Partition]) -> bytes:
     """Build a partition table from partitions in any order. Gaps in the indexes are marked as not loaded."""
     rows = {partition.index: partition for partition in partitions}
     columns = [array("i") for _ in Column]
     for index in range(max(rows, default=-1) + 1):
         for column, value in zip(columns, _row_values(rows.get(index)), strict=True):
             column.append(value)
-    return pack(columns)
+    return pack_table(columns)
 
 
 def _row_values(partition: Partition | None) -> tuple[int, ...]:
     """Return the column values for a partition, or those of a not loaded partition for None."""
     if partition is None:
-        return (NOT_LOADED, NOT_LOADED, EMPTY, EMPTY, EMPTY, -1)
+        return (NOT_LOADED, NOT_LOADED, EMPTY_REPLICA_SET, EMPTY_REPLICA_SET, EMPTY_REPLICA_SET, -1)
     return (
         partition.leader,
         partition.leader_epoch,
-        number_of(partition.replicas),
-        number_of(partition.isr),
-        NOT_TOLD if partition.offline is None else number_of(partition.offline),
+        intern_replicas(partition.replicas),
+        intern_replicas(partition.isr),
+        UNREPORTED_REPLICA_SET if partition.offline is None else intern_replicas(partition.offline),
         partition.version,
     )
 
 
-def count(table: bytes) -> int:
+def count_partitions(table: bytes) -> int:
     """Return the number of partitions in a table."""
     return len(table) // (_WIDTH * _INT_BYTES)
 
@@ -130,7 +135,7 @@ def joined_columns(tables: Iterable[bytes], which: Column) -> memoryview[int]:
     return memoryview(b"".join(parts)).cast("i")
 
 
-def marked_where_differing(rows: int, *pairs: tuple[memoryview[int], memoryview[int] | bytes]) -> bytes:
+def difference_mask(rows: int, *pairs: tuple[memoryview[int], memoryview[int] | bytes]) -> bytes:
     """Return one byte per row, which is 0 if the two columns of every pair are equal in that row."""
     bits, marks = 0, 0
     for left, right in pairs:
@@ -141,7 +146,7 @@ def marked_where_differing(rows: int, *pairs: tuple[memoryview[int], memoryview[
     return marks.to_bytes(rows, "little")
 
 
-def led_by(table: bytes) -> tuple[tuple[int, tuple[int, ...]], ...]:
+def partitions_by_leader(table: bytes) -> tuple[tuple[int, tuple[int, ...]], ...]:
     """Return each leader with the indexes of the partitions it leads. Partitions without a leader are omitted."""
     leaders = raw_column(table, Column.LEADER)
     return (
@@ -173,7 +178,7 @@ _ROW: Final = struct.Struct(f"={_ROW_WIDTH}i")
 ROW_BYTES: Final = _ROW.size
 
 
-def rows_in(rows: bytes) -> Iterator[ChangedRow]:
+def unpack_changed_rows(rows: bytes) -> Iterator[ChangedRow]:
     """Unpack changed partition rows one at a time.
 
     A burst of changes can have a hundred thousand rows, so they are stored packed.
@@ -181,13 +186,13 @@ def rows_in(rows: bytes) -> Iterator[ChangedRow]:
     return _ROW.iter_unpack(rows)
 
 
-def row_columns(rows: Iterable[bytes]) -> list[array[int]]:
+def changed_row_columns(rows: Iterable[bytes]) -> list[array[int]]:
     """Unpack several runs of changed partition rows into one array for each `ChangedRow` field."""
     values = array("i", b"".join(rows))
     return [values[position::_ROW_WIDTH] for position in range(_ROW_WIDTH)]
 
 
-class TableStep(NamedTuple):
+class TableDelta(NamedTuple):
     """The difference between a partition table and its predecessor, when only leaders and ISRs have changed."""
 
     before: bytes
@@ -204,7 +209,7 @@ def changed_rows(one: bytes, other: bytes) -> bytes | None:
     return differing_rows(one, other)
 
 
-def changed_rows_of_many(pairs: Sequence[tuple[bytes, bytes]]) -> list[bytes | None]:
+def changed_rows_batch(pairs: Sequence[tuple[bytes, bytes]]) -> list[bytes | None]:
     """Return the packed rows that differ in each pair of equally long tables.
 
     All results are None if any replicas changed or any leader epoch decreased. The caller must then compare
@@ -217,15 +222,15 @@ def changed_rows_of_many(pairs: Sequence[tuple[bytes, bytes]]) -> list[bytes | N
     )
     if replicas.obj != replicas_now.obj or any(map(lt, epoch_now, epoch)):
         return [None] * len(pairs)
-    marks = marked_where_differing(len(leader), (leader, leader_now), (isr, isr_now))
+    marks = difference_mask(len(leader), (leader, leader_now), (isr, isr_now))
     positions = list(compress(range(len(marks)), marks))
-    indexes = list(chain.from_iterable(range(count(table)) for table in before))
+    indexes = list(chain.from_iterable(range(count_partitions(table)) for table in before))
     values = array("i", bytes(ROW_BYTES * len(positions)))
     columns = (indexes, leader, epoch, isr, leader_now, epoch_now, isr_now, replicas)
     for slot, values_now in enumerate(columns):
         values[slot::_ROW_WIDTH] = array("i", map(values_now.__getitem__, positions))
     raw, results, start, row = values.tobytes(), list[bytes | None](), 0, 0
-    for size in map(count, before):
+    for size in map(count_partitions, before):
         end = start + ROW_BYTES * (size - marks.count(0, row, row + size))
         results.append(raw[start:end])
         start, row = end, row + size
@@ -277,31 +282,37 @@ def differing_rows(one: bytes, other: bytes) -> bytes:
 
 def partition_at(table: bytes, index: int) -> Partition:
     """Return the partition with this index. Raises IndexError if the index is out of range."""
-    rows = count(table)
+    rows = count_partitions(table)
     if not 0 <= index < rows:
         raise IndexError(index)
     values = memoryview(table).cast("i")[index::rows].tolist()
     leader, epoch, replicas, isr, offline, version = values
     return Partition(
-        index, leader, epoch, replicas_of(replicas), replicas_of(isr), _replicas_or_none(offline), version
+        index,
+        leader,
+        epoch,
+        lookup_replicas(replicas),
+        lookup_replicas(isr),
+        _replicas_or_none(offline),
+        version,
     )
 
 
 def _replicas_or_none(number: int) -> tuple[int, ...] | None:
     """Return the broker IDs of an interned replica set, or None if the source did not report the set."""
-    return None if number == NOT_TOLD else replicas_of(number)
+    return None if number == UNREPORTED_REPLICA_SET else lookup_replicas(number)
 
 
 def partitions(table: bytes) -> Iterator[Partition]:
     """Yield all partitions of a table in index order."""
-    for index in range(count(table)):
+    for index in range(count_partitions(table)):
         yield partition_at(table, index)
 
 
 def with_partitions(table: bytes, changed: Iterable[Partition]) -> bytes:
     """Return a copy of the table with these partitions replaced by index, extending it if necessary."""
     rows = {partition.index: partition for partition in changed}
-    size = max(count(table), max(rows, default=-1) + 1)
+    size = max(count_partitions(table), max(rows, default=-1) + 1)
     columns = [array("i", column(table, column_id)) for column_id in Column]
     missing = _row_values(None)
     for column_id, values in enumerate(columns):
@@ -309,4 +320,4 @@ def with_partitions(table: bytes, changed: Iterable[Partition]) -> bytes:
     for index, partition in rows.items():
         for values, value in zip(columns, _row_values(partition), strict=True):
             values[index] = value
-    return pack(columns)
+    return pack_table(columns)

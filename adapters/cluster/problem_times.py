@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
-from ktui.adapters.cluster.health import ALL_WELL, PartitionClass, troubles
-from ktui.adapters.cluster.reducer_memory import Trouble
+from ktui.adapters.cluster.health import ALL_HEALTHY, PartitionClass, unhealthy_partitions
+from ktui.adapters.cluster.reducer_memory import UnhealthyPartition
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings, changed_topics
 from ktui.adapters.common.yield_to_screen import ScreenPriority
 
@@ -15,7 +15,7 @@ KnownProblems = dict[int, tuple[PartitionClass, float | None]]
 """The class of each unhealthy partition and the time when it was first seen, by partition index."""
 
 
-MOST_STEPS: Final = 4
+MAX_PENDING_TABLES: Final = 4
 """The number of unevaluated tables kept for a topic that keeps changing. It is then evaluated and they are freed."""
 _NO_PROBLEMS: Final[KnownProblems] = {}
 _NOT_SEEN: Final = (PartitionClass.OK, None)
@@ -70,7 +70,7 @@ class _UnhealthyTopicHistory:
         """
         if settings.min_isr is None or self.topic.settings.min_isr is not None:
             return self.known
-        unhealthy = troubles(self.topic.table, settings.min_isr, settings.is_strict)
+        unhealthy = unhealthy_partitions(self.topic.table, settings.min_isr, settings.is_strict)
         return {
             index: (partition_class, self.known.get(index, _NOT_SEEN)[1])
             for index, partition_class in unhealthy
@@ -106,7 +106,7 @@ class ProblemsSince(Mapping[tuple[str, int], float]):
 
 
 @dataclass(slots=True)
-class ProblemTimes:
+class PartitionProblemTracker:
     """A tracker of when partitions became unhealthy. `current` is replaced only when an unhealthy topic changes."""
 
     screen: ScreenPriority = field(default_factory=ScreenPriority)
@@ -127,7 +127,7 @@ class ProblemTimes:
             if new is None:
                 assert old is not None
                 has_changed |= by_topic.pop(old.name, None) is not None
-            elif new.health is ALL_WELL:
+            elif new.health is ALL_HEALTHY:
                 has_changed |= by_topic.pop(new.name, None) is not None
             else:
                 has_changed = True
@@ -135,7 +135,7 @@ class ProblemTimes:
                 if previous is not None and previous.is_only_min_isr_update(new):
                     by_topic[new.name] = _UnhealthyTopicHistory(new, None, _NO_PROBLEMS)
                     continue
-                if previous is not None and previous.steps >= MOST_STEPS:
+                if previous is not None and previous.steps >= MAX_PENDING_TABLES:
                     _ = previous.known
                 before = self._restored.get(new.name, _NO_PROBLEMS) if previous is None else previous
                 is_strictness_update = old is not None and _is_only_strictness_update(old, new)
@@ -149,17 +149,17 @@ class ProblemTimes:
             self._by_topic = by_topic
             self.current = ProblemsSince(by_topic)
 
-    def troubles(self) -> dict[str, tuple[Trouble, ...]]:
+    def troubles(self) -> dict[str, tuple[UnhealthyPartition, ...]]:
         """Return all tracked unhealthy partitions, by topic."""
         return {
             name: tuple(
-                Trouble(index, partition_class, since)
+                UnhealthyPartition(index, partition_class, since)
                 for index, (partition_class, since) in history.known.items()
             )
             for name, history in self._by_topic.items()
         }
 
-    def recall(self, troubles: Mapping[str, tuple[Trouble, ...]]) -> None:
+    def recall(self, troubles: Mapping[str, tuple[UnhealthyPartition, ...]]) -> None:
         """Restore the start times that another tracker exported with `troubles`."""
         self._restored = {
             name: {index: (partition_class, since) for index, partition_class, since in known}

@@ -26,6 +26,6 @@ def is_sensitive(resource_type: str, name: str) -> bool:
     return resource_type == "broker" and not lower.startswith(_KNOWN_BROKER_PREFIXES)
 
 
-def shown_value(resource_type: str, name: str, value: str | None) -> str | None:
+def redact_value(resource_type: str, name: str, value: str | None) -> str | None:
     """Return SENSITIVE if the config is sensitive, otherwise its value. None, for a removed config, is unchanged."""
     return SENSITIVE if value is not None and is_sensitive(resource_type, name) else value

@@ -13,7 +13,7 @@ from ktui.adapters.cluster.model import Broker, Controller
 from ktui.frozen import frozen
 
 
-class Trouble(NamedTuple):
+class UnhealthyPartition(NamedTuple):
     """An unhealthy partition, its class, and when that class was first seen (None if it was so from the start)."""
 
     partition: int
@@ -22,7 +22,7 @@ class Trouble(NamedTuple):
 
 
 @frozen
-class Memory:
+class ReducerCheckpoint:
     """The saved state of a reducer: the events that rebuild it, and the history that cannot be derived from them."""
 
     events: Sequence[ClusterEvent] = ()
@@ -32,6 +32,6 @@ class Memory:
     brokers: Sequence[Broker] = ()
     """All brokers ever seen, each with the time when its state was first seen."""
     controller: Controller | None = None
-    troubles: Mapping[str, tuple[Trouble, ...]] = field(default_factory=dict)
+    troubles: Mapping[str, tuple[UnhealthyPartition, ...]] = field(default_factory=dict)
     """The unhealthy partitions by topic."""
     unclean_elections: UncleanByTopic = field(default_factory=dict)

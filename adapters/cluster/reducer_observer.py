@@ -17,9 +17,9 @@ from ktui.adapters.cluster.events import (
 )
 from ktui.adapters.cluster.model import ClusterSnapshot, Controller, Mode
 from ktui.adapters.cluster.topics import TopicMap, TopicSettings
-from ktui.adapters.cluster.topics_of_source import Pair
+from ktui.adapters.cluster.topics_of_source import TopicDiff
 
-Steps: TypeAlias = Mapping[SourceName, tuple[TopicMap, Sequence[Pair]]]
+TopicChangesBySource: TypeAlias = Mapping[SourceName, tuple[TopicMap, Sequence[TopicDiff]]]
 """For each source, all topics before an event, and the topics that the event changed."""
 
 
@@ -32,7 +32,12 @@ class ReducerObserver:
         return {}
 
     def topics(
-        self, stamp: Stamp, steps: Steps, *, is_fresh: bool = False, unclean: Sequence[tuple[str, int]] = ()
+        self,
+        stamp: Stamp,
+        steps: TopicChangesBySource,
+        *,
+        is_fresh: bool = False,
+        unclean: Sequence[tuple[str, int]] = (),
     ) -> None:
         """Observe changed topics."""
 

@@ -15,13 +15,13 @@ from collections.abc import Iterable
 from threading import Lock
 from typing import Final
 
-EMPTY: Final = 0
+EMPTY_REPLICA_SET: Final = 0
 """The number of the empty set."""
 
-NOT_TOLD: Final = 1
+UNREPORTED_REPLICA_SET: Final = 1
 """The number for a set that the source does not report. It decodes to a set that contains only broker -1."""
 
-NOBODY: Final = -3
+NO_PREFERRED_LEADER: Final = -3
 """The preferred leader of the empty set. It is neither a broker ID nor a marker that a leader column can hold."""
 
 _WIDTH: Final = 4
@@ -56,7 +56,7 @@ def _add_broker(broker: int) -> None:
     _brokers.append(broker)
 
 
-_add_broker(NOBODY)  # Its code, 0, means no broker.
+_add_broker(NO_PREFERRED_LEADER)  # Its code, 0, means no broker.
 _add_broker(-1)
 
 
@@ -72,7 +72,7 @@ class _PreferredLeaderCache(dict[int, int]):
     """A cache from the interned number of a replica set to its first broker, the preferred leader."""
 
     def __missing__(self, number: int) -> int:
-        preferred = self[number] = next(iter(_sets[number]), NOBODY)
+        preferred = self[number] = next(iter(_sets[number]), NO_PREFERRED_LEADER)
         return preferred
 
 
@@ -81,7 +81,7 @@ _preferred: Final = _PreferredLeaderCache()
 _numbers: dict[tuple[int, ...], int] = {}
 
 
-def number_of(replicas: Iterable[int]) -> int:
+def intern_replicas(replicas: Iterable[int]) -> int:
     """Return the interned number of a list of broker IDs. Order matters, because the first is the preferred leader."""
     key = tuple(replicas)
     number = _numbers.get(key)
@@ -111,7 +111,7 @@ def _broker_code(broker: int) -> int:
     return number
 
 
-def numbers_in(rows: bytes, place: int, stride: int, replicas: int) -> bytes | None:
+def intern_replica_column(rows: bytes, place: int, stride: int, replicas: int) -> bytes | None:
     """Return the interned number of the replica set in each fixed-size row, as a column of native int32.
 
     Each row is `stride` bytes long and has `replicas` big-endian int32 broker IDs starting at offset `place`.
@@ -145,12 +145,12 @@ def _broker_codes(ids: list[bytes]) -> bytes | None:
     return numbers if is_known else None
 
 
-def replicas_of(number: int) -> tuple[int, ...]:
+def lookup_replicas(number: int) -> tuple[int, ...]:
     """Return the broker IDs of an interned replica set."""
     return _sets[number]
 
 
-def marked_where_among(raw: bytes, brokers: Iterable[int]) -> bytes:
+def membership_mask(raw: bytes, brokers: Iterable[int]) -> bytes:
     """Return one byte per replica set in a column, which is 0 if the set contains none of these brokers.
 
     Sets of more than three brokers are always marked.
@@ -166,7 +166,7 @@ def marked_where_among(raw: bytes, brokers: Iterable[int]) -> bytes:
     return marks.to_bytes(len(larger), "little")
 
 
-def may_have_one_copy(numbers: memoryview[int]) -> bool:
+def may_have_single_replica(numbers: memoryview[int]) -> bool:
     """Return whether any of the interned sets might have only one broker.
 
     This is a fast check: in a small set of two or more brokers, the second byte is never 0.
@@ -175,12 +175,12 @@ def may_have_one_copy(numbers: memoryview[int]) -> bool:
     return 0 in raw[_CODE_OFFSETS[1] :: _WIDTH] or any(raw[_LARGE_SET_OFFSET::_WIDTH])
 
 
-def preferred_of(number: int) -> int:
-    """Return the first broker of an interned replica set, or `NOBODY` if the set is empty."""
+def preferred_leader_id(number: int) -> int:
+    """Return the first broker of an interned replica set, or `NO_PREFERRED_LEADER` if the set is empty."""
     return _preferred[number]
 
 
-def all_preferred(numbers: memoryview[int]) -> bytes:
+def preferred_leader_column(numbers: memoryview[int]) -> bytes:
     """Return the preferred leader of each interned replica set, as a column of native int32."""
     raw = numbers.tobytes()
     if raw[_LARGE_SET_OFFSET::_WIDTH].strip(b"\0"):

@@ -11,7 +11,7 @@ from collections.abc import Collection, Mapping
 from itertools import compress, count
 from typing import Final
 
-from ktui.adapters.cluster.broker_shares import NOTHING, BrokerShare, Shares, in_sync_counts
+from ktui.adapters.cluster.broker_shares import EMPTY_SHARE, BrokerShare, Shares, in_sync_counts
 from ktui.adapters.cluster.partitions import (
     NO_LEADER,
     NOT_LOADED,
@@ -19,8 +19,8 @@ from ktui.adapters.cluster.partitions import (
     joined_columns,
     with_leaders_and_isr,
 )
-from ktui.adapters.cluster.replica_sets import marked_where_among, number_of, replicas_of
-from ktui.adapters.cluster.topics import Chunk, Topic, TopicMap
+from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas, membership_mask
+from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
 from ktui.adapters.common.yield_to_screen import ScreenPriority
 
 
@@ -32,7 +32,7 @@ class ServedTopics:
         self._down: frozenset[int] = frozenset()
         self._remaining_isrs = _RemainingIsrCache(self._down)
         self._reported = self._remove_down_brokers = TopicMap()
-        self._chunks: dict[Chunk, Chunk] = {}
+        self._chunks: dict[TopicChunk, TopicChunk] = {}
         """The corrected chunk for each reported chunk."""
 
     def follow(self, told: TopicMap, gone: Collection[int]) -> TopicMap:
@@ -60,7 +60,7 @@ class ServedTopics:
         gone = self._down
         last_in_sync: Mapping[int, int] = {}
         if any(
-            remaining == number and not gone.isdisjoint(replicas_of(number))
+            remaining == number and not gone.isdisjoint(lookup_replicas(number))
             for number, remaining in self._remaining_isrs.items()
         ):
             last_in_sync = in_sync_counts(
@@ -70,7 +70,7 @@ class ServedTopics:
             broker: BrokerShare(0, share.replicas, last_in_sync.get(broker, 0)) if broker in gone else share
             for broker, share in reported.items()
         }
-        return {broker: share for broker, share in shares.items() if share != NOTHING}
+        return {broker: share for broker, share in shares.items() if share != EMPTY_SHARE}
 
 
 class _RemainingIsrCache(dict[int, int]):
@@ -82,25 +82,25 @@ class _RemainingIsrCache(dict[int, int]):
 
     def __missing__(self, number: int) -> int:
         """Remove the down brokers from an ISR, unless none would remain, because only they can become leader again."""
-        remaining = [broker for broker in replicas_of(number) if broker not in self.gone]
-        updated = self[number] = number_of(remaining) if remaining else number
+        remaining = [broker for broker in lookup_replicas(number) if broker not in self.gone]
+        updated = self[number] = intern_replicas(remaining) if remaining else number
         return updated
 
 
-def _remove_down_brokers(chunk: Chunk, remaining_isrs: _RemainingIsrCache) -> Chunk:
+def _remove_down_brokers(chunk: TopicChunk, remaining_isrs: _RemainingIsrCache) -> TopicChunk:
     """Return the chunk with down brokers removed as leaders and from ISRs, or the same chunk if it is unaffected."""
     tables = [topic.table for topic in chunk.topics]
     leaders, in_sync = (
         array("i", joined_columns(tables, column_id).tobytes()) for column_id in (Column.LEADER, Column.ISR)
     )
     leader_rows = list(compress(count(), map(remaining_isrs.gone.__contains__, leaders)))
-    isr_rows = list(compress(count(), marked_where_among(in_sync.tobytes(), remaining_isrs.gone)))
+    isr_rows = list(compress(count(), membership_mask(in_sync.tobytes(), remaining_isrs.gone)))
     if not (leader_rows or isr_rows):
         return chunk
     for row in leader_rows:
         leaders[row] = NO_LEADER
     for row in isr_rows if NOT_LOADED in leaders else ():
-        if leaders[row] == NOT_LOADED and remaining_isrs.gone.issuperset(replicas_of(in_sync[row])):
+        if leaders[row] == NOT_LOADED and remaining_isrs.gone.issuperset(lookup_replicas(in_sync[row])):
             leaders[row] = NO_LEADER  # Kafka 2.4 only reports a down leader as unavailable
     for row in isr_rows:
         in_sync[row] = remaining_isrs[in_sync[row]]

@@ -9,19 +9,19 @@ from ktui.adapters.cluster.events import ClusterEvent, SourceName
 from ktui.aliases import method_aliases
 
 
-class Sink(Protocol):
+class EventSink(Protocol):
     """A callback that receives batches of cluster events from a source."""
 
     def __call__(self, events: Sequence[ClusterEvent]) -> None: ...
 
 
 @method_aliases(look_at="set_visible_topics", tell_all="report_all")
-class Source(Protocol):
+class ClusterSource(Protocol):
     """A source of cluster metadata events, such as polling, ZooKeeper or the metadata log."""
 
     name: SourceName
 
-    async def run(self, sink: Sink) -> None:
+    async def run(self, sink: EventSink) -> None:
         """Send events to `sink` until cancelled or until an error occurs."""
 
     def set_visible_topics(self, topics: Collection[str]) -> None:

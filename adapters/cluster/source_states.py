@@ -7,21 +7,21 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from ktui.adapters.cluster.events import SourceName, SourceState
-from ktui.adapters.cluster.model import NO_BROKER, Broker, Fault, Mode
+from ktui.adapters.cluster.model import NO_BROKER, Broker, Mode, ReadFailure
 from ktui.adapters.cluster.topics_of_source import SourceTopics
 from ktui.adapters.common.yield_to_screen import ScreenPriority
 
-BEST_FIRST: Final = (SourceName.METADATA_LOG, SourceName.ZOOKEEPER, SourceName.POLL)
+SOURCE_PRIORITY: Final = (SourceName.METADATA_LOG, SourceName.ZOOKEEPER, SourceName.POLL)
 
 
 @dataclass(slots=True)
-class SourcesHeld:
+class SourceStateStore:
     """A store of the topics, registered brokers and read failures that each source has reported."""
 
     screen: ScreenPriority = field(default_factory=ScreenPriority)
     views: dict[SourceName, SourceTopics] = field(default_factory=dict)
     registered: dict[SourceName, tuple[Broker, ...]] = field(default_factory=dict)
-    faults: dict[tuple[SourceName, str, str], Fault] = field(default_factory=dict)
+    faults: dict[tuple[SourceName, str, str], ReadFailure] = field(default_factory=dict)
 
     def view(self, source: SourceName) -> SourceTopics:
         """Return the topics that a source has reported, creating an empty entry on first use."""
@@ -35,7 +35,7 @@ class SourcesHeld:
             return
         previous = self.faults.get(key)
         since = previous.since if previous else event.stamp.seen_at
-        self.faults[key] = Fault(
+        self.faults[key] = ReadFailure(
             event.what, event.where, event.reason, since, event.blocks, event.until, event.is_urgent
         )
 
@@ -58,11 +58,11 @@ class SourcesHeld:
 
     def topics_owner(self, holders: Iterable[SourceName]) -> SourceName | None:
         """Return the source among `holders` whose topics should be shown, or None if there is none."""
-        return self._best_source(holders, "topics", BEST_FIRST)
+        return self._best_source(holders, "topics", SOURCE_PRIORITY)
 
     def brokers_owner(self, mode: Mode) -> SourceName | None:
         """Return the source whose brokers should be shown. During a migration, ZooKeeper knows only some of them."""
-        order = BEST_FIRST
+        order = SOURCE_PRIORITY
         if mode is Mode.MIGRATING:
             order = (SourceName.METADATA_LOG, SourceName.POLL, SourceName.ZOOKEEPER)
         return self._best_source(self.registered, "brokers", order)

@@ -21,7 +21,7 @@ INTERNAL_TOPICS: Final = frozenset(
 _ILLEGAL: Final = re.compile(r"[^a-zA-Z0-9._-]")
 
 
-def name_fault(name: str) -> str | None:
+def topic_name_error(name: str) -> str | None:
     """Return a message that explains why Kafka would reject a topic name, or None if the name is valid."""
     if not name:
         return "A topic name is required."
@@ -36,7 +36,7 @@ def name_fault(name: str) -> str | None:
     return None
 
 
-def collision_fault(name: str, existing: Iterable[str]) -> str | None:
+def topic_collision_error(name: str, existing: Iterable[str]) -> str | None:
     """Return an error message if the name collides with an existing topic in Kafka's metric names, otherwise None."""
     normalized = _metric_name(name)
     if "_" not in normalized:

@@ -14,26 +14,26 @@ from itertools import accumulate, chain, compress
 from operator import attrgetter, is_not
 from typing import Final
 
-from ktui.adapters.cluster.broker_shares import Shares, shares_of
+from ktui.adapters.cluster.broker_shares import Shares, count_broker_shares
 from ktui.adapters.cluster.health import (
-    ALL_WELL,
-    Health,
+    ALL_HEALTHY,
     PartitionClass,
-    classify,
-    health_in_all,
-    health_of,
-    health_with,
-    healths_of,
-    troubles,
+    PartitionHealth,
+    adjust_health,
+    classify_partition,
+    compute_health,
+    compute_health_batch,
+    sum_health,
+    unhealthy_partitions,
 )
-from ktui.adapters.cluster.partitions import Column, Partition, column, count
-from ktui.adapters.cluster.replica_sets import replicas_of
+from ktui.adapters.cluster.partitions import Column, Partition, column, count_partitions
+from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-CHUNK: Final = 256
+CHUNK_SIZE: Final = 256
 """The number of topics in a new chunk. A chunk is split when it exceeds twice this size."""
-SORTED_AT_ONCE: Final = 10_000
+SORT_BATCH_SIZE: Final = 10_000
 
 
 @frozen
@@ -78,35 +78,35 @@ class Topic:
     """The indexes of the partitions that are being reassigned."""
     is_deleting: bool = False
     """Whether the topic is marked for deletion but still exists (ZooKeeper mode)."""
-    _health: Health | None = field(init=False, default=None)
+    _health: PartitionHealth | None = field(init=False, default=None)
 
     @property
-    def health(self) -> Health:
-        """Return the partition health counts, computing them on first use. `judge` is faster for many topics."""
+    def health(self) -> PartitionHealth:
+        """Return the partition health counts, computing them on first use. `precompute_health` is faster for many topics."""
         health = self._health
         if health is None:
             # A topic being deleted loses its leaders on purpose. Kafka's own metrics exclude it too.
-            health, settings = ALL_WELL, self.settings
+            health, settings = ALL_HEALTHY, self.settings
             if not self.is_deleting:
-                health = health_of(self.table, settings.min_isr, len(self.moving), settings.is_strict)
+                health = compute_health(self.table, settings.min_isr, len(self.moving), settings.is_strict)
             object.__setattr__(self, "_health", health)
         return health
 
     def class_of(self, partition: Partition) -> PartitionClass:
         """Return the health class of one of this topic's partitions."""
-        return classify(partition, self.settings.min_isr, self.settings.is_strict)
+        return classify_partition(partition, self.settings.min_isr, self.settings.is_strict)
 
     def troubles(self) -> Iterator[tuple[int, PartitionClass]]:
         """Yield the index and class of each loaded partition that is not OK."""
-        return troubles(self.table, self.settings.min_isr, self.settings.is_strict)
+        return unhealthy_partitions(self.table, self.settings.min_isr, self.settings.is_strict)
 
     def mark_healthy(self) -> Topic:
         """Record that every partition is fully in sync and has its preferred leader, and return this topic."""
         if not (self.moving or self.settings.is_strict):
-            object.__setattr__(self, "_health", ALL_WELL)
+            object.__setattr__(self, "_health", ALL_HEALTHY)
         return self
 
-    def with_table(self, table: bytes, health: Health | None) -> Topic:
+    def with_table(self, table: bytes, health: PartitionHealth | None) -> Topic:
         """Return a copy with another partition table. If `health` is None, it is computed on first use."""
         return self._copy_with(table, self.settings, health)
 
@@ -128,7 +128,7 @@ class Topic:
             health = None
         return self._copy_with(self.table, settings, health)
 
-    def _copy_with(self, table: bytes, settings: TopicSettings, health: Health | None) -> Topic:
+    def _copy_with(self, table: bytes, settings: TopicSettings, health: PartitionHealth | None) -> Topic:
         """Return a copy with the given table, settings and cached health, without running `__init__`."""
         topic, set_field = object.__new__(Topic), object.__setattr__
         set_field(topic, "name", self.name)
@@ -143,17 +143,17 @@ class Topic:
 
     @property
     def partition_count(self) -> int:
-        return count(self.table)
+        return count_partitions(self.table)
 
     @property
     def replication_factor(self) -> int | None:
         """Return the replica count of partition 0, or None if its state is not loaded."""
         if not self.table:
             return None
-        return len(replicas_of(column(self.table, Column.REPLICAS)[0])) or None
+        return len(lookup_replicas(column(self.table, Column.REPLICAS)[0])) or None
 
 
-def judge(topics: Iterable[Topic]) -> None:
+def precompute_health(topics: Iterable[Topic]) -> None:
     """Compute and cache the health counts of many topics in bulk, skipping those that already have them."""
     pending: dict[tuple[int | None, bool], list[Topic]] = {}
     for topic in topics:
@@ -161,7 +161,7 @@ def judge(topics: Iterable[Topic]) -> None:
             settings = topic.settings
             pending.setdefault((settings.min_isr, settings.is_strict), []).append(topic)
     for (min_isr, is_strict), group in pending.items():
-        counts = healths_of([topic.table for topic in group], min_isr, is_strict)
+        counts = compute_health_batch([topic.table for topic in group], min_isr, is_strict)
         for topic, health in zip(group, counts, strict=True):
             object.__setattr__(topic, "_health", health)
 
@@ -175,7 +175,7 @@ def _table_sizes(topics: Iterable[Topic]) -> list[int]:
 
 
 @dataclass(frozen=True, eq=False)
-class Chunk:
+class TopicChunk:
     """An immutable run of a few hundred topics that are adjacent by name, with cached totals."""
 
     topics: tuple[Topic, ...]
@@ -195,10 +195,10 @@ class Chunk:
         return tuple(accumulate(topic.partition_count for topic in self.topics))
 
     @cached_property
-    def health(self) -> Health:
+    def health(self) -> PartitionHealth:
         """Return the total partition health counts of these topics."""
-        judge(self.topics)
-        return health_in_all(topic.health for topic in self.topics)
+        precompute_health(self.topics)
+        return sum_health(topic.health for topic in self.topics)
 
     @cached_property
     def deleting(self) -> tuple[Topic, ...]:
@@ -208,14 +208,14 @@ class Chunk:
     @cached_property
     def shares(self) -> Shares:
         """Return the number of leaders, replicas and in-sync replicas of these topics on each broker."""
-        return shares_of([self.tables])
+        return count_broker_shares([self.tables])
 
     @property
     def tables(self) -> tuple[Sequence[bytes], bool]:
         """Return all partition tables, and whether every partition is fully in sync and has its preferred leader."""
-        return list(map(_GET_TABLE, self.topics)), self.health is ALL_WELL and not self.deleting
+        return list(map(_GET_TABLE, self.topics)), self.health is ALL_HEALTHY and not self.deleting
 
-    def with_topics(self, places: Iterable[tuple[int, Topic]]) -> Chunk:
+    def with_topics(self, places: Iterable[tuple[int, Topic]]) -> TopicChunk:
         """Return a copy in which the topics at the given indexes are replaced by topics with the same names.
 
         Cached totals are updated incrementally.
@@ -225,14 +225,14 @@ class Chunk:
             old_topics.append(topics[index])
             new_topics.append(topic)
             topics[index] = topic
-        chunk = Chunk(tuple(topics))
+        chunk = TopicChunk(tuple(topics))
         new_cache, old_cache = chunk.__dict__, self.__dict__
         new_cache["names"] = self.names
         if "partition_ends" in old_cache and _table_sizes(old_topics) == _table_sizes(new_topics):
             new_cache["partition_ends"] = self.partition_ends
         if "health" in old_cache:
-            judge(new_topics)
-            new_cache["health"] = health_with(
+            precompute_health(new_topics)
+            new_cache["health"] = adjust_health(
                 self.health, map(_GET_HEALTH, old_topics), map(_GET_HEALTH, new_topics)
             )
         return chunk
@@ -243,7 +243,7 @@ class Chunk:
 class TopicMap:
     """An immutable collection of all topics in a cluster, sorted by name."""
 
-    chunks: tuple[Chunk, ...] = ()
+    chunks: tuple[TopicChunk, ...] = ()
 
     @staticmethod
     def of(topics: Iterable[Topic]) -> TopicMap:
@@ -278,9 +278,9 @@ class TopicMap:
         return self._partition_ends[-1] if self.chunks else 0
 
     @cached_property
-    def health(self) -> Health:
+    def health(self) -> PartitionHealth:
         """Return the total partition health counts of all topics."""
-        return health_in_all(chunk.health for chunk in self.chunks)
+        return sum_health(chunk.health for chunk in self.chunks)
 
     @cached_property
     def deleting(self) -> tuple[Topic, ...]:
@@ -290,7 +290,7 @@ class TopicMap:
     @cached_property
     def shares(self) -> Shares:
         """Return the number of leaders, replicas and in-sync replicas on each broker, across all topics."""
-        return shares_of(chunk.tables for chunk in self.chunks)
+        return count_broker_shares(chunk.tables for chunk in self.chunks)
 
     @property
     def has_shares(self) -> bool:
@@ -358,7 +358,7 @@ class TopicMap:
         touched: dict[int, set[str]] = {}
         for name in replacements.keys() | set(removed):
             touched.setdefault(self.locate(name)[0], set()).add(name)
-        chunks: list[Chunk] = []
+        chunks: list[TopicChunk] = []
         for position, chunk in enumerate(self.chunks):
             names = touched.get(position)
             chunks.extend((chunk,) if names is None else _rebuild_chunk(chunk, names, replacements))
@@ -383,7 +383,7 @@ class TopicMap:
         return TopicMap(tuple(chunks))._with_shares(shares)
 
     @staticmethod
-    def of_chunks(chunks: Iterable[Chunk], shares: Shares | None) -> TopicMap:
+    def of_chunks(chunks: Iterable[TopicChunk], shares: Shares | None) -> TopicMap:
         """Build a map from sorted chunks, with their per-broker counts if those are already known."""
         return TopicMap(tuple(chunks))._with_shares(shares)
 
@@ -418,7 +418,9 @@ def changed_topics(before: TopicMap, after: TopicMap) -> Iterator[tuple[Topic | 
         yield old, None
 
 
-def _rebuild_chunk(chunk: Chunk, names: set[str], replacements: Mapping[str, Topic]) -> Iterator[Chunk]:
+def _rebuild_chunk(
+    chunk: TopicChunk, names: set[str], replacements: Mapping[str, Topic]
+) -> Iterator[TopicChunk]:
     """Yield the chunks that result from replacing or removing the named topics, splitting a chunk that grew too
     large.
     """
@@ -430,16 +432,16 @@ def _rebuild_chunk(chunk: Chunk, names: set[str], replacements: Mapping[str, Top
         else:
             topics[name] = topic
     ordered = [topics[name] for name in sorted(topics)]
-    if len(ordered) > 2 * CHUNK:
+    if len(ordered) > 2 * CHUNK_SIZE:
         yield from _split_into_chunks(ordered)
     elif ordered:
-        yield Chunk(tuple(ordered))
+        yield TopicChunk(tuple(ordered))
 
 
 def _sort_in_batches(names: list[str]) -> Iterator[str]:
     """Sort names in batches and merge them, because one long sort would block every other thread."""
-    return merge(*(sorted(names[i : i + SORTED_AT_ONCE]) for i in range(0, len(names), SORTED_AT_ONCE)))
+    return merge(*(sorted(names[i : i + SORT_BATCH_SIZE]) for i in range(0, len(names), SORT_BATCH_SIZE)))
 
 
-def _split_into_chunks(ordered: list[Topic]) -> list[Chunk]:
-    return [Chunk(tuple(ordered[i : i + CHUNK])) for i in range(0, len(ordered), CHUNK)]
+def _split_into_chunks(ordered: list[Topic]) -> list[TopicChunk]:
+    return [TopicChunk(tuple(ordered[i : i + CHUNK_SIZE])) for i in range(0, len(ordered), CHUNK_SIZE)]

@@ -6,23 +6,23 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple, TypeVar
 
-from ktui.adapters.cluster.broker_shares import shares_after
+from ktui.adapters.cluster.broker_shares import update_broker_shares
 from ktui.adapters.cluster.events import (
+    HealthHint,
     PartitionsChanged,
     SourceName,
     Stamp,
-    Standing,
     TopicsReplaced,
     TopicState,
 )
-from ktui.adapters.cluster.health import health_after
+from ktui.adapters.cluster.health import update_health
 from ktui.adapters.cluster.partitions import (
     Column,
-    TableStep,
+    TableDelta,
     changed_rows,
-    changed_rows_of_many,
+    changed_rows_batch,
     column,
-    count,
+    count_partitions,
     partition_at,
     with_partitions,
 )
@@ -36,7 +36,7 @@ _BATCH_PARTITIONS: Final = 5_000
 """The number of partitions compared in one batch, during which other threads have to wait."""
 
 
-class Pair(NamedTuple):
+class TopicDiff(NamedTuple):
     """A topic before and after a change. `before` is None for a new topic, and `after` is None for a removed one."""
 
     before: Topic | None
@@ -61,13 +61,13 @@ class SourceTopics:
         event: TopicsReplaced | PartitionsChanged,
         settings: Mapping[str, TopicSettings],
         moving: Mapping[str, tuple[int, ...]],
-    ) -> list[Pair]:
+    ) -> list[TopicDiff]:
         """Apply a topic or partition event, and return the old and new version of each topic that changed."""
         if isinstance(event, PartitionsChanged):
             return self._apply_partition_changes(event)
         self.is_complete = self.is_complete or event.is_complete
         may_lag = event.stamp.source is not SourceName.METADATA_LOG
-        pairs: list[Pair] = []
+        pairs: list[TopicDiff] = []
         locations: list[tuple[int, int]] = []
         chunks, locate = self.topics.chunks, self.topics.locate
         updates = zip(event.topics, event.steps or self._compute_deltas(event.topics), strict=True)
@@ -80,7 +80,7 @@ class SourceTopics:
                 and current.table is step.before
                 and current.id == state.id
             ):
-                pair: Pair | None = _diff_with_rows(current, state.table, step.rows)
+                pair: TopicDiff | None = _diff_with_rows(current, state.table, step.rows)
             else:
                 self.tells_moving = self.tells_moving or state.moving is not None
                 pair = _merge_topic_state(current, state, settings, moving, may_lag=may_lag)
@@ -89,7 +89,7 @@ class SourceTopics:
                 locations.append(location)
         return self._store_changes(pairs, event.removed, locations)
 
-    def _compute_deltas(self, states: Iterable[TopicState]) -> Iterator[TableStep | None]:
+    def _compute_deltas(self, states: Iterable[TopicState]) -> Iterator[TableDelta | None]:
         """Yield the difference between each reported table and the stored one, or None if it cannot be computed.
 
         A few thousand partitions are compared at a time.
@@ -97,13 +97,13 @@ class SourceTopics:
         group, rows = list[TopicState](), 0
         for state in states:
             group.append(state)
-            rows += count(state.table)
+            rows += count_partitions(state.table)
             if rows >= _BATCH_PARTITIONS:
                 yield from self._compute_batch_deltas(group)
                 group, rows = [], 0
         yield from self._compute_batch_deltas(group)
 
-    def _compute_batch_deltas(self, states: Sequence[TopicState]) -> Iterator[TableStep | None]:
+    def _compute_batch_deltas(self, states: Sequence[TopicState]) -> Iterator[TableDelta | None]:
         """Yield the table difference, or None, for each topic in one batch."""
         old_tables = list(map(self._comparable_table, states))
         pairs = [
@@ -111,10 +111,10 @@ class SourceTopics:
             for old_table, state in zip(old_tables, states, strict=True)
             if old_table is not None
         ]
-        changed = iter(changed_rows_of_many(pairs) if pairs else ())
+        changed = iter(changed_rows_batch(pairs) if pairs else ())
         for old_table in old_tables:
             rows = None if old_table is None else next(changed)
-            yield None if old_table is None or rows is None else TableStep(old_table, rows)
+            yield None if old_table is None or rows is None else TableDelta(old_table, rows)
 
     def _comparable_table(self, state: TopicState) -> bytes | None:
         """Return the stored table if the reported topic differs only in the state of the same partitions,
@@ -141,11 +141,11 @@ class SourceTopics:
         )
         return TopicsReplaced(stamp, tuple(states), is_complete=self.is_complete)
 
-    def set_settings(self, settings: Mapping[str, TopicSettings]) -> list[Pair]:
+    def set_settings(self, settings: Mapping[str, TopicSettings]) -> list[TopicDiff]:
         """Apply new settings by topic name, and return the changes. Topics unknown to this source are skipped."""
         return self._update_attributes(settings, Topic.with_settings)
 
-    def set_moving(self, moving: Mapping[str, tuple[int, ...]]) -> list[Pair]:
+    def set_moving(self, moving: Mapping[str, tuple[int, ...]]) -> list[TopicDiff]:
         """Set the reassigning partitions of the given topics, and return the changes.
 
         This does nothing if the source reports reassignments itself.
@@ -156,9 +156,9 @@ class SourceTopics:
 
     def _update_attributes(
         self, values: Mapping[str, T], transform: Callable[[Topic, T], Topic]
-    ) -> list[Pair]:
+    ) -> list[TopicDiff]:
         """Apply a value to each named topic without changing its partitions, and return the changes."""
-        pairs: list[Pair] = []
+        pairs: list[TopicDiff] = []
         locations: list[tuple[int, int]] = []
         chunks, locate = self.topics.chunks, self.topics.locate
         for name, value in self.screen.iterate(values.items()):
@@ -167,13 +167,13 @@ class SourceTopics:
                 topic = chunks[position].topics[index_in_chunk]
                 updated = transform(topic, value)
                 if updated is not topic:
-                    pairs.append(Pair(topic, updated, b""))
+                    pairs.append(TopicDiff(topic, updated, b""))
                     locations.append((position, index_in_chunk))
         return self._store_changes(pairs, (), locations)
 
     def _store_changes(
-        self, pairs: list[Pair], removed: Iterable[str] = (), locations: Sequence[tuple[int, int]] = ()
-    ) -> list[Pair]:
+        self, pairs: list[TopicDiff], removed: Iterable[str] = (), locations: Sequence[tuple[int, int]] = ()
+    ) -> list[TopicDiff]:
         """Store changed and removed topics, update the per-broker counts, and return all changes.
 
         `locations` holds the location of each changed topic in the map, if it was already looked up.
@@ -188,9 +188,11 @@ class SourceTopics:
             and not removed_topics
             and min(index_in_chunk for _, index_in_chunk in locations) >= 0
         )
-        pairs += [Pair(topic, None) for topic in removed_topics if topic.name not in replaced]
+        pairs += [TopicDiff(topic, None) for topic in removed_topics if topic.name not in replaced]
         shares = (
-            shares_after(self.topics.shares, map(_table_change, pairs)) if self.topics.has_shares else None
+            update_broker_shares(self.topics.shares, map(_table_change, pairs))
+            if self.topics.has_shares
+            else None
         )
         if is_swap:
             self.topics = self.topics.swapped(zip(locations, new_topics, strict=True), shares=shares)
@@ -200,13 +202,17 @@ class SourceTopics:
             )
         return pairs
 
-    def _apply_partition_changes(self, event: PartitionsChanged) -> list[Pair]:
+    def _apply_partition_changes(self, event: PartitionsChanged) -> list[TopicDiff]:
         """Replace individual partitions of one topic, ignoring those with an older leader epoch."""
         topic = self.topics.get(event.topic)
         if topic is None:
             return []
         table = without_older_epochs(topic.table, with_partitions(topic.table, event.partitions))
-        return [] if table == topic.table else self._store_changes([Pair(topic, replace(topic, table=table))])
+        return (
+            []
+            if table == topic.table
+            else self._store_changes([TopicDiff(topic, replace(topic, table=table))])
+        )
 
 
 def _with_moving(topic: Topic, moving: tuple[int, ...]) -> Topic:
@@ -221,7 +227,7 @@ def _merge_topic_state(
     moving: Mapping[str, tuple[int, ...]],
     *,
     may_lag: bool,
-) -> Pair | None:
+) -> TopicDiff | None:
     """Combine a reported topic with its settings and reassignments, and return the change, or None if there is none."""
     table = state.table
     if current is not None and may_lag and state.id is not None and current.id == state.id:
@@ -236,29 +242,29 @@ def _merge_topic_state(
     topic = Topic(
         state.name, state.id, state.is_internal, table, topic_settings, reassigning, state.is_deleting
     )
-    is_healthy = state.standing is Standing.WELL and table is state.table
-    return Pair(current, topic.mark_healthy() if is_healthy else topic)
+    is_healthy = state.standing is HealthHint.WELL and table is state.table
+    return TopicDiff(current, topic.mark_healthy() if is_healthy else topic)
 
 
-def _diff_with_table(current: Topic, table: bytes) -> Pair:
+def _diff_with_table(current: Topic, table: bytes) -> TopicDiff:
     """Return the change that gives a topic a new partition table, updating its health incrementally if possible."""
     rows = changed_rows(current.table, table)
     return (
-        Pair(current, replace(current, table=table))
+        TopicDiff(current, replace(current, table=table))
         if rows is None
         else _diff_with_rows(current, table, rows)
     )
 
 
-def _diff_with_rows(current: Topic, table: bytes, rows: bytes) -> Pair:
+def _diff_with_rows(current: Topic, table: bytes, rows: bytes) -> TopicDiff:
     """Return the change in which only these rows have new leaders or ISRs. Only they are reclassified."""
     health = current.health
     if rows and not current.is_deleting:
-        health = health_after(health, rows, current.settings.min_isr, current.settings.is_strict)
-    return Pair(current, current.with_table(table, health), rows)
+        health = update_health(health, rows, current.settings.min_isr, current.settings.is_strict)
+    return TopicDiff(current, current.with_table(table, health), rows)
 
 
-def _table_change(pair: Pair) -> tuple[bytes, bytes, bytes | None]:
+def _table_change(pair: TopicDiff) -> tuple[bytes, bytes, bytes | None]:
     """Return the old table, the new table and the changed rows. A missing topic has an empty table."""
     old, new, rows = pair
     return b"" if old is None else old.table, b"" if new is None else new.table, rows

@@ -33,13 +33,13 @@ def parse_addresses(text: str, what: str) -> tuple[Address, ...]:
 
     Raises ConfigError that names the invalid address and the setting (`what`) that it belongs to.
     """
-    parts = separate(text)
+    parts = split_addresses(text)
     if not parts:
         raise ConfigError(f"{what}: no address given; expected HOST:PORT")
     return tuple(_parse_address(part, what) for part in parts)
 
 
-def parse_place(text: str, what: str) -> tuple[str, int | None]:
+def parse_host_port(text: str, what: str) -> tuple[str, int | None]:
     """Parse HOST or HOST:PORT. The port is None if it is omitted. Raises ConfigError if the text is invalid."""
     has_port = ":" in text.rpartition("]")[2]
     address = _parse_address(text if has_port else f"{text}:1", what)
@@ -54,7 +54,7 @@ def is_loopback(host: str) -> bool:
         return host == "localhost"
 
 
-def separate(text: str) -> list[str]:
+def split_addresses(text: str) -> list[str]:
     """Split a list of addresses at commas, semicolons and whitespace."""
     return [part for part in _SEPARATORS.split(text) if part]
 

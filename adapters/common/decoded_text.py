@@ -36,7 +36,7 @@ class RecordPart(StrEnum):
 
 
 @frozen
-class Reading:
+class DecodedText:
     """A record's key or value, decoded to text. It may contain control characters, so it is not yet safe for a
     terminal.
     """
@@ -74,7 +74,7 @@ class Reading:
         return self.form is TextForm.JSON or self.is_by_schema
 
 
-NULL = Reading("", TextForm.NULL)
+NULL = DecodedText("", TextForm.NULL)
 
 
 @frozen

@@ -25,7 +25,7 @@ class AdapterError(Exception):
     is_retriable = True
 
 
-class ConnectFailed(AdapterError):
+class ConnectError(AdapterError):
     """Raised when a connection cannot be established. It carries the address, the failed stage and the reason."""
 
     def __init__(self, address: str, step: ConnectStep, reason: str) -> None:
@@ -45,7 +45,7 @@ class ConnectFailed(AdapterError):
         return self.reason.startswith("no response within")
 
 
-class WayFailed(ConnectFailed):
+class TunnelConnectError(ConnectError):
     """Raised when the tunnel to an address fails. The message is just the reason, which is the same for other
     addresses.
     """
@@ -55,22 +55,22 @@ class WayFailed(ConnectFailed):
         self.args = (reason,)
 
 
-class LoginRefused(ConnectFailed):
+class AuthenticationError(ConnectError):
     """Raised when the server rejects the credentials."""
 
 
-class LoginHeldBack(LoginRefused):
+class AuthenticationBackoffError(AuthenticationError):
     """Raised instead of retrying credentials that the server at `address` rejected earlier."""
 
 
-class ZooKeeperFailed(ConnectFailed):
+class ZooKeeperConnectError(ConnectError):
     """Raised when a connection to a ZooKeeper server fails. The fix involves different settings than for a broker."""
 
 
-class AdvertisedNameFailed(ConnectFailed):
+class AdvertisedAddressError(ConnectError):
     """Raised when the bootstrap server responds, but a broker's advertised address cannot be reached."""
 
-    def __init__(self, failure: ConnectFailed, *, broker: int, bootstrap: str) -> None:
+    def __init__(self, failure: ConnectError, *, broker: int, bootstrap: str) -> None:
         super().__init__(failure.address, failure.step, failure.reason)
         self.broker = broker
         problem = (
@@ -80,10 +80,10 @@ class AdvertisedNameFailed(ConnectFailed):
         self.args = (f"bootstrap server {bootstrap} responded, but {name} {problem}",)
 
 
-class NobodyReached(ConnectFailed):
+class AllAddressesFailedError(ConnectError):
     """Raised when none of several addresses can be reached. The message lists the failures on one line."""
 
-    def __init__(self, failures: Sequence[ConnectFailed]) -> None:
+    def __init__(self, failures: Sequence[ConnectError]) -> None:
         first = failures[0]
         super().__init__(", ".join(failure.address for failure in failures), first.step, first.reason)
         self.failures = tuple(failures)
@@ -98,15 +98,15 @@ class NoResponseError(AdapterError):
     """Raised when a connected peer does not respond in time, or the connection breaks during the wait."""
 
 
-class ConnectionBroke(NoResponseError):
+class ConnectionLostError(NoResponseError):
     """Raised when the connection breaks after a request was sent. The request may or may not have taken effect."""
 
 
-class RequestWithheld(AdapterError):
+class RequestWithheldError(AdapterError):
     """Raised instead of sending a request that could block a broker's request handler until ZooKeeper is back."""
 
 
-class NotSupported(AdapterError):
+class NotSupportedError(AdapterError):
     """Raised when the server does not support a request, or supports none of the versions that ktui knows."""
 
     is_retriable = False
@@ -121,7 +121,7 @@ class RequestError(AdapterError):
         self.name = name
 
 
-class NothingToDo(RequestError):
+class NothingToDoError(RequestError):
     """Raised when the cluster is already in the requested state, so nothing was sent."""
 
     is_retriable = False
@@ -146,17 +146,17 @@ class ConfigError(AdapterError):
     is_retriable = False
 
 
-class NeedsLogin(ConfigError):
+class PromptRequiredError(ConfigError):
     """Raised when a secret must be entered by the user, but prompting is not allowed. The message names the secret."""
 
 
-class WrongCluster(AdapterError):
+class WrongClusterError(AdapterError):
     """Raised when the cluster ID is not the expected one."""
 
     is_retriable = False
 
 
-class ClusterMismatch(ConnectFailed, WrongCluster):
+class ClusterMismatchError(ConnectError, WrongClusterError):
     """Raised when a new connection leads to a different cluster. The connection is closed before anything else
     is sent.
     """
@@ -172,14 +172,14 @@ class ClusterMismatch(ConnectFailed, WrongCluster):
         super().__init__(address, ConnectStep.PROTOCOL, clusters + advertised)
         self.args = (f"{address}{advertised} {clusters}",)
 
-    def advertised_by(self, broker: int) -> ClusterMismatch:
+    def advertised_by(self, broker: int) -> ClusterMismatchError:
         """Return the same error, naming the broker that advertises the address."""
-        return ClusterMismatch(
+        return ClusterMismatchError(
             self.address, self.found, self.wanted, is_expected=self.is_expected, broker=broker
         )
 
 
-class GuardRefused(AdapterError):
+class GuardError(AdapterError):
     """Raised when one of ktui's safeguards blocks a change before anything is sent. `guard` is the safeguard's
     short name.
     """
@@ -191,7 +191,7 @@ class GuardRefused(AdapterError):
         self.guard = guard
 
 
-class UnknownOutcome(AdapterError):
+class UnknownOutcomeError(AdapterError):
     """Raised when the connection broke after a change was sent, and ktui could not determine whether it took effect."""
 
     is_retriable = False

@@ -11,13 +11,13 @@ from math import copysign
 from typing import NoReturn
 
 
-class WrittenNumber(float):
+class ExactFloat(float):
     """A float that retains its original JSON text."""
 
     __slots__ = ("text",)
     text: str
 
-    def __new__(cls, text: str) -> WrittenNumber:
+    def __new__(cls, text: str) -> ExactFloat:
         number = super().__new__(cls, text)
         number.text = text
         return number
@@ -26,56 +26,56 @@ class WrittenNumber(float):
         return self.text
 
 
-class FieldTwice(ValueError):
+class DuplicateFieldError(ValueError):
     """Raised when a JSON object has two fields with the same name. Most parsers silently keep the last one."""
 
 
 def parse_json(text: str | bytes) -> object:
     """Parse JSON, preserving the text of floats.
 
-    Raises FieldTwice for a duplicate field, another ValueError for invalid JSON, and RecursionError for deep
+    Raises DuplicateFieldError for a duplicate field, another ValueError for invalid JSON, and RecursionError for deep
     nesting.
     """
-    return json.loads(text, object_pairs_hook=each_once, parse_float=WrittenNumber)
+    return json.loads(text, object_pairs_hook=reject_duplicate_fields, parse_float=ExactFloat)
 
 
-def last_of_each(text: str | bytes) -> object:
+def parse_json_last_wins(text: str | bytes) -> object:
     """Parse JSON, preserving the text of floats and keeping the last of any duplicate fields, as other parsers do.
 
     Raises ValueError for invalid JSON, and RecursionError for deep nesting.
     """
-    return json.loads(text, parse_float=WrittenNumber, parse_constant=_reject_constant)
+    return json.loads(text, parse_float=ExactFloat, parse_constant=_reject_constant)
 
 
-def exact_text(content: object) -> str:
+def dump_exact_json(content: object) -> str:
     """Serialize a value as compact JSON, with each parsed float in its original text.
 
     Raises ValueError for NaN and infinity.
     """
     match content:
-        case WrittenNumber():
+        case ExactFloat():
             return content.text
         case dict():
             fields = [
-                f"{json.dumps(name, ensure_ascii=False)}:{exact_text(value)}"
+                f"{json.dumps(name, ensure_ascii=False)}:{dump_exact_json(value)}"
                 for name, value in content.items()
             ]
             return f"{{{','.join(fields)}}}"
         case list():
-            return f"[{','.join([exact_text(value) for value in content])}]"
+            return f"[{','.join([dump_exact_json(value) for value in content])}]"
     return json.dumps(content, ensure_ascii=False, allow_nan=False)
 
 
-def each_once(pairs: list[tuple[str, object]]) -> dict[str, object]:
-    """Build a dict from a JSON object's pairs. Raises FieldTwice if a name appears more than once."""
+def reject_duplicate_fields(pairs: list[tuple[str, object]]) -> dict[str, object]:
+    """Build a dict from a JSON object's pairs. Raises DuplicateFieldError if a name appears more than once."""
     fields = dict(pairs)
     if len(fields) < len(pairs):
         ((duplicate, _),) = Counter(name for name, _ in pairs).most_common(1)
-        raise FieldTwice(f"the field {json.dumps(duplicate)} appears twice")
+        raise DuplicateFieldError(f"the field {json.dumps(duplicate)} appears twice")
     return fields
 
 
-def restored(given: object, original: object) -> object:
+def restore_unchanged(given: object, original: object) -> object:
     """Return the edited value `given`, with each unchanged part replaced by its exact form in `original`.
 
     If the two are equivalent, `original` itself is returned. This undoes the side effects of external tools: jq
@@ -84,7 +84,7 @@ def restored(given: object, original: object) -> object:
     match original, given:
         case dict(), dict():
             fields = {
-                name: restored(value, original[name]) if name in original else value
+                name: restore_unchanged(value, original[name]) if name in original else value
                 for name, value in given.items()
             }
             is_same = fields.keys() == original.keys() and all(
@@ -92,7 +92,7 @@ def restored(given: object, original: object) -> object:
             )
             return original if is_same else fields
         case list(), list() if len(given) == len(original):
-            items = [restored(item, before) for item, before in zip(given, original, strict=True)]
+            items = [restore_unchanged(item, before) for item, before in zip(given, original, strict=True)]
             return (
                 original
                 if all(item is before for item, before in zip(items, original, strict=True))

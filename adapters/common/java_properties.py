@@ -8,7 +8,13 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.text_files import UTF_8_MARK, is_utf_16, quote_complaint, read_data, text_of
+from ktui.adapters.common.text_files import (
+    UTF_8_BOM,
+    decode_text_file,
+    is_utf_16,
+    read_bytes,
+    typographic_quote_message,
+)
 from ktui.frozen import frozen
 
 _MAX_FILE_BYTES: Final = 1 << 20
@@ -21,7 +27,7 @@ _ESCAPE: Final = re.compile(r"\\(u(?P<code>[0-9a-fA-F]{4})|(?P<bad>u)|(?P<charac
 _ESCAPED_CHARACTERS: Final = {"t": "\t", "n": "\n", "r": "\r", "f": "\f"}
 
 
-def trimmed(text: str) -> str:
+def java_trim(text: str) -> str:
     """Strip spaces and control characters from both ends, as Java's clients do. No-break spaces are kept."""
     return text.strip(_TRIM_CHARACTERS)
 
@@ -35,18 +41,18 @@ class PropertyEntry:
     """The 1-based number of the line on which the entry begins."""
 
 
-def plain_key(key: str) -> str:
+def normalize_key(key: str) -> str:
     """Lowercase a property name, and strip the invisible characters that come with text copied from a web page
     or file.
     """
     return key.strip("\ufeff\u200b\xa0").lower()
 
 
-def plain_value(entry: PropertyEntry, where: str) -> str:
+def normalize_value(entry: PropertyEntry, where: str) -> str:
     """Return an entry's trimmed value. Raises ConfigError, prefixed with `where`, if it is in typographic quotes."""
-    value = trimmed(entry.value)
-    if value and quote_complaint(value[0]) and quote_complaint(value[-1]):
-        raise ConfigError(f"{where}: {quote_complaint(value[0], 'leave both out')}")
+    value = java_trim(entry.value)
+    if value and typographic_quote_message(value[0]) and typographic_quote_message(value[-1]):
+        raise ConfigError(f"{where}: {typographic_quote_message(value[0], 'leave both out')}")
     return value
 
 
@@ -56,22 +62,22 @@ def read_properties(path: str | Path) -> Mapping[str, PropertyEntry]:
     Java reads ISO-8859-1, but UTF-8 is tried first because non-ASCII passwords are more often saved that way
     today. Raises ConfigError if the file cannot be read or parsed.
     """
-    return read_both_ways(path)[0]
+    return read_properties_variants(path)[0]
 
 
-def read_both_ways(
+def read_properties_variants(
     path: str | Path,
 ) -> tuple[Mapping[str, PropertyEntry], Mapping[str, PropertyEntry] | None]:
     """Return a file's entries as `read_properties` decodes them, and as Java does (ISO-8859-1).
 
     The second item is None if the two are the same.
     """
-    data = read_data(path, largest=_MAX_FILE_BYTES)
-    text = text_of(data, str(path), otherwise="latin-1")
+    data = read_bytes(path, largest=_MAX_FILE_BYTES)
+    text = decode_text_file(data, str(path), otherwise="latin-1")
     entries = parse_properties(text, str(path))
     if data.isascii() or is_utf_16(data):
         return entries, None
-    as_java = parse_properties(data.removeprefix(UTF_8_MARK).decode("latin-1"), str(path))
+    as_java = parse_properties(data.removeprefix(UTF_8_BOM).decode("latin-1"), str(path))
     return entries, as_java if as_java != entries else None
 
 

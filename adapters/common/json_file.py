@@ -16,10 +16,10 @@ _EXCERPT_LENGTH: Final = 80
 
 def read_json(path: str | Path) -> object:
     """Read and parse a JSON file. Raises ConfigError that names the file and the location of the error."""
-    return json_in(read_text(path), path)
+    return parse_json_document(read_text(path), path)
 
 
-def json_in(text: str, path: str | Path, *, numbers_as_text: bool = False) -> object:
+def parse_json_document(text: str, path: str | Path, *, numbers_as_text: bool = False) -> object:
     """Parse the text of a JSON file. Raises ConfigError that names `path` and the location of the error.
 
     With `numbers_as_text`, numbers are returned as strings exactly as written, such as `7.10` and `1e5`.

@@ -9,16 +9,16 @@ from typing import Final
 
 from ktui.aliases import method_aliases
 
-WAITS_S: Final = (30.0, 600.0)
+LOGIN_BACKOFFS_S: Final = (30.0, 600.0)
 """The delays after the first and the second rejection."""
-MOST_TRIES: Final = len(WAITS_S) + 1
+MAX_LOGIN_ATTEMPTS: Final = len(LOGIN_BACKOFFS_S) + 1
 """The maximum number of automatic attempts. Further attempts need a request from the user or new credentials."""
 
 Clock = Callable[[], float]
 
 
 @method_aliases(accepted="record_success", recall="restore", refused="record_rejection", wish="retry_now")
-class LoginTries:
+class LoginBackoff:
     """The rejection count and retry delay for one account on one server."""
 
     def __init__(self, clock: Clock = time.monotonic) -> None:
@@ -34,7 +34,9 @@ class LoginTries:
 
     def record_rejection(self, more_s: float = 0.0) -> None:
         """Count a rejection and start the next delay, extended by `more_s` seconds."""
-        wait_s = more_s + (WAITS_S[self.refusals] if self.refusals < len(WAITS_S) else math.inf)
+        wait_s = more_s + (
+            LOGIN_BACKOFFS_S[self.refusals] if self.refusals < len(LOGIN_BACKOFFS_S) else math.inf
+        )
         self.refusals += 1
         self._next_at = self._clock() + wait_s
 

@@ -8,11 +8,16 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Any, Final
 
-from ktui.adapters.common.decoded_text import Reading, RecordPart, TextForm
-from ktui.adapters.common.exact_json import FieldTwice, exact_text, last_of_each, parse_json
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.exact_json import (
+    DuplicateFieldError,
+    dump_exact_json,
+    parse_json,
+    parse_json_last_wins,
+)
 from ktui.adapters.common.topic_patterns import matches
-from ktui.adapters.typed.json_field_text import path_at
-from ktui.adapters.typed.json_fields import Anywhere, Every, PathStep
+from ktui.adapters.typed.json_field_text import parse_field_path
+from ktui.adapters.typed.json_fields import PathStep, RecursiveStep, WildcardStep
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -72,13 +77,15 @@ class Masks:
         return headers
 
     def apply(
-        self, reading: Reading, topic: str, part: RecordPart, headers: Sequence[_Header] = ()
-    ) -> Reading:
+        self, reading: DecodedText, topic: str, part: RecordPart, headers: Sequence[_Header] = ()
+    ) -> DecodedText:
         """Return a decoded key or value with the matching rules applied, or unchanged if no rule matches."""
         rules = self.rules_for(topic, part, headers)
         if not rules or reading.form is TextForm.NULL:
             return reading
-        paths = [steps_of(rule.field or ".") or None for rule in rules]  # An empty path masks everything.
+        paths = [
+            parse_mask_path(rule.field or ".") or None for rule in rules
+        ]  # An empty path masks everything.
         if None in paths or reading.note:
             return _mask_whole(reading)
         try:
@@ -87,7 +94,7 @@ class Masks:
                 return _mask_whole(reading)
             for path in paths:
                 is_changed |= path is not None and _mask_path(content, path)
-            text = exact_text(content) if is_changed else reading.text
+            text = dump_exact_json(content) if is_changed else reading.text
         except (ValueError, RecursionError):
             return _mask_whole(reading)
         shows_bytes = not is_changed and reading.form not in (TextForm.PROTOBUF, TextForm.KAFKA)
@@ -97,7 +104,7 @@ class Masks:
 NO_MASKS: Final = Masks()
 
 
-def _mask_whole(reading: Reading) -> Reading:
+def _mask_whole(reading: DecodedText) -> DecodedText:
     """Return a copy of the decoded text that is masked entirely."""
     return replace(reading, text=MASK, form=TextForm.TEXT, is_masked=True, shows_bytes=False)
 
@@ -109,8 +116,8 @@ def _parse_content(text: str) -> tuple[Any, bool]:
     """
     try:
         return parse_json(text), False
-    except FieldTwice:
-        return last_of_each(text), True
+    except DuplicateFieldError:
+        return parse_json_last_wins(text), True
 
 
 def _mask_path(content: Any, steps: Sequence[PathStep]) -> bool:
@@ -126,8 +133,8 @@ def _mask_path(content: Any, steps: Sequence[PathStep]) -> bool:
         elif content["payload"] is not None:
             content["payload"], is_changed = MASK, True
     first, *rest = steps
-    if isinstance(first, Anywhere):
-        for key in _matching_keys(content, Every.ELEMENT):
+    if isinstance(first, RecursiveStep):
+        for key in _matching_keys(content, WildcardStep.ELEMENT):
             if _is_embedded_json(content[key]) and _normalize_cached(first.name) in _normalize_name(
                 content[key]
             ):
@@ -186,14 +193,14 @@ _normalize_cached: Final = lru_cache(maxsize=4096)(_normalize_name)
 
 
 @lru_cache(maxsize=256)
-def steps_of(path: str) -> Sequence[PathStep] | None:
+def parse_mask_path(path: str) -> Sequence[PathStep] | None:
     """Parse a mask rule's field path into steps, or return None if it is invalid.
 
     The syntax is that of filters, except that more names are allowed without quotes and `*` matches all fields.
     """
     text = path if path.startswith((".", "[", "$")) else f".{path}"
     try:
-        found, end = path_at(text, 0)
+        found, end = parse_field_path(text, 0)
     except ValueError:
         end = -1
     if end == len(text):
@@ -201,4 +208,4 @@ def steps_of(path: str) -> Sequence[PathStep] | None:
     names = [name for name in _ELEMENTS.sub(".*", path.removeprefix("$")).split(".") if name]
     if ".." in path or any(name != "*" and _SPECIAL_CHARACTERS.search(name) for name in names):
         return None
-    return [Every.ELEMENT if name == "*" else name for name in names]
+    return [WildcardStep.ELEMENT if name == "*" else name for name in names]

@@ -25,7 +25,7 @@ class SchemaFile:
         return PurePath(self.path).name
 
 
-def file_of(files: Sequence[SchemaFile], topic: str, part: RecordPart) -> SchemaFile | None:
+def find_schema_file(files: Sequence[SchemaFile], topic: str, part: RecordPart) -> SchemaFile | None:
     """Return the schema file for a topic's keys or values, or None. An exact name wins over the first matching
     pattern.
     """

@@ -18,7 +18,7 @@ Steps = Generator[None, None, T]
 STEP_S: Final = 0.003
 
 
-class StepPace:
+class StepTimer:
     """A timer that signals when the current step has used up its time and should yield."""
 
     __slots__ = ("_deadline",)
@@ -34,7 +34,7 @@ class StepPace:
         self._deadline = perf_counter() + STEP_S
 
 
-async def in_steps(steps: Steps[T]) -> T:
+async def run_steps(steps: Steps[T]) -> T:
     """Run a `Steps` generator to completion, yielding to the event loop between steps, and return its result."""
     while True:
         try:
@@ -45,7 +45,7 @@ async def in_steps(steps: Steps[T]) -> T:
         await asyncio.sleep(0)
 
 
-def in_full_steps(steps: Steps[T]) -> Steps[T]:
+def coalesce_steps(steps: Steps[T]) -> Steps[T]:
     """Combine very short steps into steps of full length. The first step still yields immediately.
 
     The event loop briefly releases the GIL between steps. A waiting thread rarely gets it then, but starts its
@@ -63,7 +63,7 @@ def in_full_steps(steps: Steps[T]) -> Steps[T]:
             deadline = monotonic() + STEP_S
 
 
-def at_once(steps: Steps[T]) -> T:
+def run_steps_sync(steps: Steps[T]) -> T:
     """Run a `Steps` generator to completion without yielding to the event loop, and return its result."""
     while True:
         try:
@@ -73,13 +73,13 @@ def at_once(steps: Steps[T]) -> T:
             return value
 
 
-SORTED_AT_ONCE: Final = 2_000
+ITEMS_PER_STEP: Final = 2_000
 
 
-def portions(items: Iterable[T]) -> Iterator[list[T]]:
+def step_chunks(items: Iterable[T]) -> Iterator[list[T]]:
     """Yield the items in lists that are small enough to process in one step, if the work per item is light."""
     iterator = iter(items)
-    while chunk := list(islice(iterator, SORTED_AT_ONCE)):
+    while chunk := list(islice(iterator, ITEMS_PER_STEP)):
         yield chunk
 
 
@@ -88,13 +88,13 @@ def sorted_in_steps(
 ) -> Steps[list[T]]:
     """Sort like `sorted`, but incrementally: sort short runs, then merge them."""
     runs: list[list[T]] = []
-    for start in range(0, len(items), SORTED_AT_ONCE):
-        runs.append(sorted(items[start : start + SORTED_AT_ONCE], key=key, reverse=is_reversed))
+    for start in range(0, len(items), ITEMS_PER_STEP):
+        runs.append(sorted(items[start : start + ITEMS_PER_STEP], key=key, reverse=is_reversed))
         yield
     if len(runs) < 2:
         return runs[0] if runs else []
     merged: list[T] = []
-    for chunk in portions(merge(*runs, key=key, reverse=is_reversed)):
+    for chunk in step_chunks(merge(*runs, key=key, reverse=is_reversed)):
         merged += chunk
         yield
     return merged
@@ -104,8 +104,8 @@ def equal_in_steps(one: Sequence[object], other: Sequence[object]) -> Steps[bool
     """Compare two sequences of the same type for equality, incrementally."""
     if len(one) != len(other):
         return False
-    for start in range(0, len(one), SORTED_AT_ONCE):
-        if one[start : start + SORTED_AT_ONCE] != other[start : start + SORTED_AT_ONCE]:
+    for start in range(0, len(one), ITEMS_PER_STEP):
+        if one[start : start + ITEMS_PER_STEP] != other[start : start + ITEMS_PER_STEP]:
             return False
         yield
     return True

@@ -10,7 +10,7 @@ from typing import Any, Final
 
 from ktui.adapters.common.errors import ConfigError
 
-UTF_8_MARK: Final = codecs.BOM_UTF8
+UTF_8_BOM: Final = codecs.BOM_UTF8
 """The byte-order mark that Notepad and Excel put at the start of UTF-8 files."""
 _TYPOGRAPHIC_QUOTES: Final = re.compile(r"[\u2018-\u201f«»\x84\x91-\x94]")
 """The quotes that word processors insert. The last five are Windows-1252 quotes decoded as ISO-8859-1."""
@@ -29,10 +29,10 @@ def read_text(path: str | Path, *, largest: int = _MAX_FILE_BYTES, otherwise: st
 
     Raises ConfigError that names the file, the cause and the fix.
     """
-    return text_of(read_data(path, largest=largest), str(path), otherwise=otherwise)
+    return decode_text_file(read_bytes(path, largest=largest), str(path), otherwise=otherwise)
 
 
-def read_data(path: str | Path, *, largest: int = _MAX_FILE_BYTES) -> bytes:
+def read_bytes(path: str | Path, *, largest: int = _MAX_FILE_BYTES) -> bytes:
     """Read the bytes of a user's file, expanding `~`. Raises ConfigError if it is unreadable or larger than
     `largest`.
     """
@@ -51,7 +51,7 @@ def read_data(path: str | Path, *, largest: int = _MAX_FILE_BYTES) -> bytes:
     return data
 
 
-def text_of(data: bytes, what: str, *, otherwise: str | None = None) -> str:
+def decode_text_file(data: bytes, what: str, *, otherwise: str | None = None) -> str:
     """Decode UTF-8, or UTF-16 with a byte-order mark, dropping the mark and normalizing line endings to LF.
 
     `otherwise` is the fallback encoding. Raises ConfigError that names `what`, and the line if it is known.
@@ -72,19 +72,19 @@ def text_of(data: bytes, what: str, *, otherwise: str | None = None) -> str:
     return text.replace("\r\n", "\n").replace("\r", "\n")
 
 
-def without_comments(text: str) -> str:
+def strip_comments(text: str) -> str:
     """Remove `//` and `/* */` comments outside quotes, preserving line numbers."""
     return _COMMENT_OR_STRING.sub(
         lambda match: " " + "\n" * match[0].count("\n") if match[0].startswith("/") else match[0], text
     )
 
 
-def commented_json(text: str) -> Any:
+def parse_commented_json(text: str) -> Any:
     """Parse JSON that may contain comments, as Avro's schema parser does. Raises ValueError if it is invalid."""
-    return json.loads(without_comments(text))
+    return json.loads(strip_comments(text))
 
 
-def quote_complaint(text: str, advice: str = 'replace it with "') -> str | None:
+def typographic_quote_message(text: str, advice: str = 'replace it with "') -> str | None:
     """Return an error message if the text contains a typographic quote, or else None."""
     match = _TYPOGRAPHIC_QUOTES.search(text)
     if match is None:

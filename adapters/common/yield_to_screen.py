@@ -16,11 +16,11 @@ from ktui.aliases import method_aliases
 
 T = TypeVar("T")
 
-LOOK_AGAIN_S: Final = 0.001
-MOST_S: Final = 0.01
-LEAST_S: Final = 0.005
+POLL_INTERVAL_S: Final = 0.001
+MAX_PAUSE_S: Final = 0.01
+MIN_RUN_S: Final = 0.005
 """The time that other threads may run after each maximum pause, even if the UI stays busy."""
-LONG_S: Final = 0.002
+LONG_ITERATION_S: Final = 0.002
 
 
 @method_aliases(before_each="iterate")
@@ -40,12 +40,12 @@ class ScreenPriority:
         """Block the calling background thread until the UI is idle, for at most 10 ms."""
         if not self.is_taken or time.monotonic() < self._run_until:
             return
-        deadline = time.monotonic() + MOST_S
+        deadline = time.monotonic() + MAX_PAUSE_S
         while self.is_taken:
             if time.monotonic() > deadline:
-                self._run_until = time.monotonic() + LEAST_S
+                self._run_until = time.monotonic() + MIN_RUN_S
                 return
-            time.sleep(LOOK_AGAIN_S)
+            time.sleep(POLL_INTERVAL_S)
 
     def iterate(self, items: Iterable[T]) -> Iterator[T]:
         """Yield the items, pausing before each one while the UI is busy."""
@@ -64,13 +64,13 @@ class _YieldingSelector(DefaultSelector):
         self._iteration_started_at = time.monotonic()
 
     def select(self, timeout: float | None = None) -> list[tuple[SelectorKey, int]]:
-        if self._screen.is_taken and time.monotonic() - self._iteration_started_at >= LONG_S:
+        if self._screen.is_taken and time.monotonic() - self._iteration_started_at >= LONG_ITERATION_S:
             self._screen.wait()
         ready = super().select(timeout)
         self._iteration_started_at = time.monotonic()
         return ready
 
 
-def yielding_loop(screen: ScreenPriority) -> asyncio.AbstractEventLoop:
+def create_yielding_loop(screen: ScreenPriority) -> asyncio.AbstractEventLoop:
     """Create an event loop for a background thread that pauses between long iterations while the UI is busy."""
     return asyncio.SelectorEventLoop(_YieldingSelector(screen))

@@ -20,7 +20,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.fetch_wire import FetchedPartition
 from ktui.adapters.client.retries import pause_s
 from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.common.errors import AdapterError, LoginRefused
+from ktui.adapters.common.errors import AdapterError, AuthenticationError
 from ktui.adapters.dead_letters import topic_log
 from ktui.aliases import method_aliases
 
@@ -88,7 +88,7 @@ class BrokerAdmin(kafka_admin.BrokerAdmin):
         return await self.client.on_controller(send, timeout_s)
 
 
-class Brokers(topic_log.Brokers, Protocol):
+class Brokers(topic_log.TopicAccess, Protocol):
     """The part of the released `AdminClient` that `TopicLog` used."""
 
     async def at_broker(self, broker: int, send: Callable[[Link], Awaitable[T]], lane: Lane = ...) -> T:
@@ -99,7 +99,7 @@ class Brokers(topic_log.Brokers, Protocol):
 class TopicLog(topic_log.TopicLog):
     """A topic's log, with direct access to its leaders."""
 
-    def __init__(self, brokers: topic_log.Brokers, topic: TopicDescription) -> None:
+    def __init__(self, brokers: topic_log.TopicAccess, topic: TopicDescription) -> None:
         super().__init__(brokers, topic)
         self._client = brokers.client
         self._leaders = LeaderMap([topic])
@@ -127,7 +127,11 @@ async def retried(ask: Callable[[], Awaitable[T]], within_s: float) -> T:
         try:
             return await ask()
         except AdapterError as error:
-            if not error.is_retriable or isinstance(error, LoginRefused) or time.monotonic() > deadline:
+            if (
+                not error.is_retriable
+                or isinstance(error, AuthenticationError)
+                or time.monotonic() > deadline
+            ):
                 raise
         attempt += 1
         await asyncio.sleep(pause_s(attempt))

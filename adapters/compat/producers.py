@@ -7,10 +7,10 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from datetime import timedelta
 from typing import Protocol
 
-from ktui.adapters.changes.dead_letters.choice import Outgoing
+from ktui.adapters.changes.dead_letters.choice import OutgoingRecord
 from ktui.adapters.changes.dead_letters.delivery import deliver
 from ktui.adapters.changes.operation import ApplyContext
-from ktui.adapters.changes.topic_checks import topic_there
+from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.client.batches.builder import BatchBuilder, ProducerId
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard
@@ -18,7 +18,7 @@ from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.producer import TRANSACTION_TIMEOUT, Producer
-from ktui.adapters.client.protocol.error_codes import refusal
+from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.requests import produce as requests
 from ktui.adapters.client.requests.find_coordinator import find_coordinator
 from ktui.adapters.client.requests.produce import add_partitions, end_transaction
@@ -27,7 +27,7 @@ from ktui.adapters.client.types import CoordinatorType, TopicDescription, TopicP
 from ktui.adapters.cluster.partitions import NO_LEADER, Partition
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, NoResponseError
-from ktui.adapters.dead_letters.journal import Written
+from ktui.adapters.dead_letters.journal import ProducedRecordLocation
 from ktui.adapters.records.writing.buffered_writer import BATCH_BYTES, BufferedWriter
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
@@ -129,10 +129,10 @@ class BatchWriter(Producer):
         self._admin = context.admin
         self._logs = logs
 
-    async def write(self, batch: Sequence[Outgoing]) -> Written:
+    async def write(self, batch: Sequence[OutgoingRecord]) -> ProducedRecordLocation:
         """Write all the records, and return the position of the first one."""
         targets = {
-            name: (await topic_there(self._admin, name, self._logs[name].id), JAVA_LIMIT)
+            name: (await require_topic(self._admin, name, self._logs[name].id), JAVA_LIMIT)
             for name in {record.topic for record in batch}
         }
         delivery = await deliver(self, batch, targets)
@@ -176,4 +176,4 @@ async def produce(
 def refusal_of(code: int, topic: str, *, within: str = "") -> AdapterError:
     """Return the error for a code in a Produce response. `within` is a phrase such as "within 30 s"."""
     error = requests.producer_error(code, None, topic)
-    return refusal(code, f"{error} (did not succeed {within})") if within else error
+    return error_for_code(code, f"{error} (did not succeed {within})") if within else error

@@ -16,13 +16,13 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.groups.causes.unread_records import Next, read_next, read_next_since
+from ktui.adapters.groups.causes.unread_records import NextRecordResult, read_next, read_next_since
 from ktui.adapters.groups.model import PartitionOffset
-from ktui.adapters.groups.unread import Found, read_first_records
+from ktui.adapters.groups.unread import FirstRecords, read_first_records
 from ktui.adapters.rates.sampling.offsets_line import OffsetsLinks
 from ktui.adapters.records.reading.around import NearbyRecords
-from ktui.adapters.records.reading.lookup import Lookup
-from ktui.adapters.records.reading.reaching import count_back
+from ktui.adapters.records.reading.lookup import TopicLookup
+from ktui.adapters.records.reading.reaching import adjust_starts_for_gaps
 from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.record import Record
@@ -90,14 +90,14 @@ async def fetched_records(
 
 async def next_unread(
     link: Link, topic: FetchedTopic, partition: int, offset: int, *, reads_committed: bool
-) -> Next:
+) -> NextRecordResult:
     """Return the next record that a consumer group at this offset will read. Raises AdapterError on failure."""
     return await read_next(
         _single_link_reader(link, topic, partition, read_committed=reads_committed), partition, offset
     )
 
 
-async def next_since(link: Link, topic: FetchedTopic, partition: int, since: float) -> Next:
+async def next_since(link: Link, topic: FetchedTopic, partition: int, since: float) -> NextRecordResult:
     """Return the first committed record with this timestamp or a later one. Raises AdapterError."""
     return await read_next_since(
         _single_link_reader(link, topic, partition, read_committed=True), partition, since
@@ -106,24 +106,24 @@ async def next_since(link: Link, topic: FetchedTopic, partition: int, since: flo
 
 async def first_records(
     pool: OffsetsLinks, leader: int, topics: TopicMap, places: Iterable[PartitionOffset], *, timeout_s: float
-) -> Found:
+) -> FirstRecords:
     """Return the first record at each offset of this leader's partitions. Raises AdapterError."""
     return await read_first_records(
         _single_link_client(pool.link(leader, Lane.FETCH, timeout_s=timeout_s)), topics, places
     )
 
 
-async def reach_back(run: TailContext, pool: BrokerPool, lookup: Lookup) -> None:
+async def reach_back(run: TailContext, pool: BrokerPool, lookup: TopicLookup) -> None:
     """Move the start of a tail back by a number of records."""
     del lookup
-    await count_back(run, pool)
+    await adjust_starts_for_gaps(run, pool)
 
 
 class Around:
     """A reader for the records next to an offset in one partition. Its methods raise AdapterError on failure."""
 
     def __init__(
-        self, pool: BrokerPool, lookup: Lookup, topic: FetchedTopic, partition: int, isolation: Isolation
+        self, pool: BrokerPool, lookup: TopicLookup, topic: FetchedTopic, partition: int, isolation: Isolation
     ) -> None:
         self._pool, self._lookup, self._topic, self._partition = pool, lookup, topic, partition
         self._read_committed = isolation is Isolation.READ_COMMITTED

@@ -10,7 +10,7 @@ from ktui.adapters.changes.groups.coordinators import send_to_coordinator
 from ktui.adapters.client.client import all_values, before_change
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import refusal
+from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.last_write import max_timestamps
 from ktui.adapters.client.retries import COORDINATOR_MOVED
@@ -43,7 +43,7 @@ async def at_coordinator(
     async def send_or_raise(link: Link) -> T:
         response = await send(link)
         if moved := codes(response) & COORDINATOR_MOVED:
-            error = refusal(min(moved))
+            error = error_for_code(min(moved))
             rejections[error] = response
             raise error
         return response

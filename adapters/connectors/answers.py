@@ -11,12 +11,12 @@ from typing import Any, Final
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
-    ConnectionBroke,
+    ConnectionLostError,
     ProtocolError,
     RequestError,
 )
-from ktui.adapters.connectors.model import FAILED, SINK, Connector, Task
-from ktui.adapters.connectors.secrets import hidden, without_secrets
+from ktui.adapters.connectors.model import FAILED, SINK, Connector, ConnectorTask
+from ktui.adapters.connectors.secrets import mask_config, mask_secrets
 from ktui.adapters.connectors.topic_pattern import topic_pattern
 
 REBALANCING: Final = "REBALANCING"
@@ -25,19 +25,19 @@ _CLASS_LIST_MARKER: Final = ", available "
 """The text that introduces the worker's long list of installed classes in a "class not found" error."""
 
 
-def connector_in(
+def parse_connector(
     info: Mapping[str, Any], status: Mapping[str, Any], declared: Collection[str] | None, connect: str
 ) -> Connector:
     """Build a connector from a worker's info and status responses, with secrets masked.
 
     Raises LookupError, TypeError or a similar error if a response is malformed.
     """
-    config = hidden(info["config"], declared)
+    config = mask_config(info["config"], declared)
     connector_status = status["connector"]
 
     @cache  # Tasks usually fail with the same long trace.
     def mask_trace(trace: str) -> str:
-        return without_secrets(trace, config)
+        return mask_secrets(trace, config)
 
     def extract_trace(entry: Mapping[str, Any]) -> str | None:
         return mask_trace(str(entry["trace"])) if entry.get("trace") else None
@@ -51,7 +51,7 @@ def connector_in(
         state=str(connector_status["state"]),
         worker=str(connector_status["worker_id"]),
         tasks=tuple(
-            Task(int(task["id"]), str(task["state"]), str(task["worker_id"]), extract_trace(task))
+            ConnectorTask(int(task["id"]), str(task["state"]), str(task["worker_id"]), extract_trace(task))
             for task in status["tasks"]
         ),
         class_name=(_first_setting(info["config"], "connector.class") or "").rpartition(".")[2],
@@ -67,7 +67,7 @@ def connector_in(
     )
 
 
-def without_class(name: str, said: str, connect: str) -> Connector:
+def missing_plugin_connector(name: str, said: str, connect: str) -> Connector:
     """Create a failed connector from the error message about its missing plugin.
 
     Workers from 4.0 on report such a connector as failed, but earlier ones reject every request about it.
@@ -99,7 +99,7 @@ def _first_setting(config: Mapping[str, Any], *names: str) -> str | None:
     return next((str(config[name]) for name in names if config.get(name)), None)
 
 
-def refusal(url: str, code: int, body: bytes) -> AdapterError:
+def worker_http_error(url: str, code: int, body: bytes) -> AdapterError:
     """Return the exception that corresponds to a worker's HTTP error response."""
     detail = _error_detail(body)
     match code:
@@ -121,13 +121,13 @@ def refusal(url: str, code: int, body: bytes) -> AdapterError:
             text = f"The workers at {url} are rebalancing; try again in a few seconds."
             return RequestError(code, REBALANCING, text)
         case 500 if b"Request timed out" in body:
-            return ConnectionBroke(f"{url} timed out; its workers may be rebalancing")
+            return ConnectionLostError(f"{url} timed out; its workers may be rebalancing")
         case 500 if b"forward" in body:
             text = (
                 f"{url} cannot reach the leader worker, which handles this request; try again after a new leader "
                 "is elected"
             )
-            return ConnectionBroke(text + detail)
+            return ConnectionLostError(text + detail)
         case _ if 300 <= code < 400:
             return ProtocolError(f"{url} redirects to another URL (HTTP {code}); use that URL instead.")
     return RequestError(code, f"HTTP_{code}", f"{url} returned HTTP {code}{detail}")

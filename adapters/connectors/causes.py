@@ -9,7 +9,7 @@ _CAUSED_BY: Final = "Caused by: "
 _CLASS: Final = re.compile(r"(?:[a-z_][\w]*\.)+([A-Z][\w$]*)(?::\s*|$)")
 
 
-def cause_of(trace: str | None) -> str | None:
+def summarize_trace(trace: str | None) -> str | None:
     """Return the innermost exception message of a Java stack trace as one line, or None for an empty trace.
 
     If no exception has a message, the class name is returned. A one-word message, such as a path or host, is

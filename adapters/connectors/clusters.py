@@ -10,21 +10,21 @@ from typing import Any, Final, TypeVar
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, RequestError
-from ktui.adapters.connectors.model import NO_ADDRESS, Connector, each_cluster_once, told_apart
-from ktui.adapters.connectors.worker import NOT_FOUND, Worker
+from ktui.adapters.connectors.model import NO_ADDRESS, Connector, deduplicate_clusters, mark_duplicate_names
+from ktui.adapters.connectors.worker import NOT_FOUND, ConnectWorker
 from ktui.frozen import frozen
 
-LATE_S: Final = 3.0
+STRAGGLER_TIMEOUT_S: Final = 3.0
 """The time to wait for the remaining workers after the first one has responded."""
 T = TypeVar("T")
 
 
 @frozen
-class ConnectorsAnswer:
+class ConnectorsResult:
     """The connectors of all Connect clusters, with the error of each worker that did not respond in `silent`."""
 
     connectors: tuple[Connector, ...]
-    silent: tuple[tuple[Worker, AdapterError], ...] = ()
+    silent: tuple[tuple[ConnectWorker, AdapterError], ...] = ()
 
     @property
     def reason(self) -> str | None:
@@ -32,14 +32,14 @@ class ConnectorsAnswer:
         return "; ".join(str(error) for _, error in self.silent) or None
 
 
-def workers_of(target: ConnectionConfig) -> tuple[Worker, ...]:
+def create_workers(target: ConnectionConfig) -> tuple[ConnectWorker, ...]:
     """Create a client for each configured Connect worker. Raises ConfigError if none is configured."""
     if not target.connect:
         raise ConfigError(NO_ADDRESS)
     tls = target.trust(*(address.url for address in target.connect))
     needs_option = target.connect_is_typed or len(target.connect) > 1
     return tuple(
-        Worker(
+        ConnectWorker(
             address,
             timeout_s=target.timeout_s,
             via=target.via,
@@ -50,29 +50,29 @@ def workers_of(target: ConnectionConfig) -> tuple[Worker, ...]:
     )
 
 
-async def ask_all(workers: Sequence[Worker]) -> ConnectorsAnswer:
+async def list_all_connectors(workers: Sequence[ConnectWorker]) -> ConnectorsResult:
     """List the connectors of all workers, counting each Connect cluster once.
 
     Raises the first worker's error if no worker responds.
     """
-    results = await _query_workers(workers, Worker.connectors)
+    results = await _query_workers(workers, ConnectWorker.connectors)
     failed = [(worker, result) for worker, result in results if isinstance(result, AdapterError)]
     if len(failed) == len(workers):
         raise failed[0][1]
-    listings = each_cluster_once(result for _, result in results if not isinstance(result, AdapterError))
-    return ConnectorsAnswer(told_apart(tuple(chain.from_iterable(listings))), tuple(failed))
+    listings = deduplicate_clusters(result for _, result in results if not isinstance(result, AdapterError))
+    return ConnectorsResult(mark_duplicate_names(tuple(chain.from_iterable(listings))), tuple(failed))
 
 
-async def worker_with(
-    workers: Sequence[Worker], name: str, tells: Callable[[str], None] = lambda note: None
-) -> Worker:
+async def find_connector_worker(
+    workers: Sequence[ConnectWorker], name: str, tells: Callable[[str], None] = lambda note: None
+) -> ConnectWorker:
     """Return the worker whose cluster has the named connector. Raises RequestError if none or several have it.
 
     `tells` is called with a warning for each worker that could not be checked for a connector of the same name.
     """
     if len(workers) == 1:
         return workers[0]
-    results = await _query_workers(workers, partial(Worker.connector, name=name))
+    results = await _query_workers(workers, partial(ConnectWorker.connector, name=name))
     owners = [worker for worker, result in results if not isinstance(result, AdapterError)]
     if len(owners) == 1 or (owners and await _are_same_cluster(owners)):
         for worker, result in results:
@@ -92,14 +92,14 @@ async def worker_with(
     )
 
 
-async def _are_same_cluster(workers: Sequence[Worker]) -> bool:
+async def _are_same_cluster(workers: Sequence[ConnectWorker]) -> bool:
     """Return whether all workers respond and list the connectors of the same Connect cluster."""
-    results = [result for _, result in await _query_workers(workers, Worker.connectors)]
+    results = [result for _, result in await _query_workers(workers, ConnectWorker.connectors)]
     listings = [result for result in results if not isinstance(result, AdapterError)]
-    return len(listings) == len(workers) and len(each_cluster_once(listings)) == 1
+    return len(listings) == len(workers) and len(deduplicate_clusters(listings)) == 1
 
 
-def only_one(workers: Sequence[Worker]) -> Worker:
+def require_single_worker(workers: Sequence[ConnectWorker]) -> ConnectWorker:
     """Return the only worker, for a connector that does not exist yet. Raises ConfigError if there are several."""
     if len(workers) > 1:
         raise ConfigError(
@@ -108,17 +108,21 @@ def only_one(workers: Sequence[Worker]) -> Worker:
     return workers[0]
 
 
-async def worker_for_new(workers: Sequence[Worker]) -> Worker:
+async def choose_worker_for_create(workers: Sequence[ConnectWorker]) -> ConnectWorker:
     """Return the worker on which to create a connector. Raises ConfigError unless all workers belong to one cluster."""
-    return workers[0] if len(workers) > 1 and await _are_same_cluster(workers) else only_one(workers)
+    return (
+        workers[0]
+        if len(workers) > 1 and await _are_same_cluster(workers)
+        else require_single_worker(workers)
+    )
 
 
-def worker_at(target: ConnectionConfig, url: str | None) -> Worker:
+def worker_at(target: ConnectionConfig, url: str | None) -> ConnectWorker:
     """Return the configured worker with this URL, or the first one if none matches.
 
     Raises ConfigError if no worker is configured.
     """
-    workers = workers_of(target)
+    workers = create_workers(target)
     return next((worker for worker in workers if worker.url == url), workers[0])
 
 
@@ -126,20 +130,20 @@ def _is_not_found(result: AdapterError) -> bool:
     return isinstance(result, RequestError) and result.code == NOT_FOUND
 
 
-def _format_url_choices(workers: Sequence[Worker]) -> str:
+def _format_url_choices(workers: Sequence[ConnectWorker]) -> str:
     """Join the workers' URLs with "or"."""
     return " or ".join(worker.url for worker in workers)
 
 
 async def _query_workers(
-    workers: Sequence[Worker], request: Callable[[Worker], Coroutine[Any, Any, T]]
-) -> list[tuple[Worker, T | AdapterError]]:
+    workers: Sequence[ConnectWorker], request: Callable[[ConnectWorker], Coroutine[Any, Any, T]]
+) -> list[tuple[ConnectWorker, T | AdapterError]]:
     """Send a request to all workers concurrently and return each one's result or error.
 
-    A worker that is still pending `LATE_S` after the first successful response gets a NoResponseError.
+    A worker that is still pending `STRAGGLER_TIMEOUT_S` after the first successful response gets a NoResponseError.
     """
 
-    async def result_or_error(worker: Worker) -> T | AdapterError:
+    async def result_or_error(worker: ConnectWorker) -> T | AdapterError:
         try:
             return await request(worker)
         except AdapterError as error:
@@ -150,15 +154,15 @@ async def _query_workers(
     while waiting and all(isinstance(task.result(), AdapterError) for task in tasks if task.done()):
         _, waiting = await asyncio.wait(waiting, return_when=asyncio.FIRST_COMPLETED)
     if waiting:
-        await asyncio.wait(waiting, timeout=LATE_S)
-    results: list[tuple[Worker, T | AdapterError]] = []
+        await asyncio.wait(waiting, timeout=STRAGGLER_TIMEOUT_S)
+    results: list[tuple[ConnectWorker, T | AdapterError]] = []
     for worker, task in zip(workers, tasks, strict=True):
         if task.done():
             results.append((worker, task.result()))
         else:
             task.cancel()
             timeout_error = NoResponseError(
-                f"{worker.url} did not respond within {LATE_S:g} s of the first worker's response"
+                f"{worker.url} did not respond within {STRAGGLER_TIMEOUT_S:g} s of the first worker's response"
             )
             results.append((worker, timeout_error))
     return results

@@ -9,10 +9,10 @@ from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import read_properties
-from ktui.adapters.common.json_file import json_in, read_json
+from ktui.adapters.common.json_file import parse_json_document, read_json
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
-from ktui.adapters.connectors.configuration import Values
+from ktui.adapters.connectors.configuration import ConfigSecrets
 from ktui.adapters.connectors.model import PAUSED, RUNNING, STOPPED
 
 _INITIAL_STATE: Final = "initial_state"
@@ -21,7 +21,7 @@ _BEFORE_JSON: Final = re.compile(r"(?:\s*+(?://|#|```)[^\n]*+|\s*+/\*(?:(?!\*/).
 """Matches comments or a Markdown code fence before the start of a JSON object."""
 
 
-def read_config(path: str | Path) -> Values:
+def read_config(path: str | Path) -> ConfigSecrets:
     """Read a complete connector config from a file, omitting the name, which the command supplies.
 
     Raises ConfigError if the file is invalid or has no `connector.class`.
@@ -49,10 +49,10 @@ def read_initial_state(path: str | Path) -> str | None:
     return state
 
 
-def read_settings(path: str | Path) -> Values:
+def read_settings(path: str | Path) -> ConfigSecrets:
     """Read a possibly partial connector config from a file, omitting the name. Raises ConfigError if it is invalid."""
     if _is_json_file(path):
-        found = settings_of_json(read_text(path), path)
+        found = parse_config_json(read_text(path), path)
     else:
         found = {name: entry.value for name, entry in read_properties(path).items()}
     if found.keys() >= {"apiVersion", "spec"}:
@@ -74,12 +74,12 @@ def _is_json_file(path: str | Path) -> bool:
     return text.lstrip().startswith(("{", "["))
 
 
-def settings_of_json(text: str, path: str | Path) -> dict[str, str]:
+def parse_config_json(text: str, path: str | Path) -> dict[str, str]:
     """Parse a connector config from JSON, either at the top level or under `config` as in the REST API.
 
     Raises ConfigError, with a message that starts with `path`, if the JSON is invalid.
     """
-    document = json_in(text, path, numbers_as_text=True)
+    document = parse_json_document(text, path, numbers_as_text=True)
     inner = document.get("config") if isinstance(document, dict) else None
     settings = inner if isinstance(inner, dict) else document
     if not isinstance(settings, dict):

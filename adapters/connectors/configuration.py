@@ -9,43 +9,43 @@ from typing import Any, Final
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.common.masking import MASK
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.connectors.secrets import has_stars_for_secrets, hidden, without_secrets
+from ktui.adapters.connectors.secrets import has_masked_credentials, mask_config, mask_secrets
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-Values = Mapping[str, Secret]
+ConfigSecrets = Mapping[str, Secret]
 """Config values by name. Every value is a `Secret`, so that none is logged or stored by accident."""
-INVALID: Final = 400
+INVALID_CONFIG_STATUS: Final = 400
 
 
 @method_aliases(changed="with_changes", meant="resolve_masked", shown="masked")
 @frozen
-class Configuration:
+class ConnectorConfig:
     """A connector's config values, with the names of those that its plugin declares as passwords.
 
     `declared` is None if the plugin's definitions could not be fetched.
     """
 
-    values: Values = field(default_factory=dict)
+    values: ConfigSecrets = field(default_factory=dict)
     declared: Collection[str] | None = frozenset()
 
-    def masked(self, values: Values | None = None) -> Mapping[str, str | Secret]:
+    def masked(self, values: ConfigSecrets | None = None) -> Mapping[str, str | Secret]:
         """Return this config, or other `values` for the same connector, with secrets masked.
 
         A secret of this config is also masked where the other values repeat it.
         """
         chosen = self.values if values is None else values
-        masked_values = hidden(
+        masked_values = mask_config(
             {name: value.reveal() for name, value in {**self.values, **chosen}.items()}, self.declared
         )
         return {name: masked_values[name] for name in chosen}
 
-    def with_changes(self, sets: Values, deletes: Collection[str] = ()) -> Values:
+    def with_changes(self, sets: ConfigSecrets, deletes: Collection[str] = ()) -> ConfigSecrets:
         """Return the values with `sets` applied and `deletes` removed. Raises ConfigError for an unresolvable `***`."""
         retained = {name: value for name, value in self.values.items() if name not in deletes}
         return {**retained, **self.resolve_masked(sets)}
 
-    def resolve_masked(self, sets: Values) -> Values:
+    def resolve_masked(self, sets: ConfigSecrets) -> ConfigSecrets:
         """Return `sets`, replacing each value that equals its masked form with the current real value.
 
         Raises ConfigError if a `***` placeholder does not stand for a known value.
@@ -55,7 +55,9 @@ class Configuration:
         for name, value in sets.items():
             text = value.reveal()
             is_same = name in self.values and text == str(masked_current[name])
-            is_hidden = has_stars_for_secrets(text) or (text == MASK and isinstance(masked_new[name], Secret))
+            is_hidden = has_masked_credentials(text) or (
+                text == MASK and isinstance(masked_new[name], Secret)
+            )
             was_hidden = name in self.values and str(masked_current[name]) != self.values[name].reveal()
             if not is_same and (is_hidden or (was_hidden and MASK in text)):
                 raise ConfigError(
@@ -66,7 +68,7 @@ class Configuration:
 
 
 @frozen
-class Setting:
+class SettingValidation:
     """The validation result for one connector setting: its documentation, and an error in `complaint` if it is
     invalid.
     """
@@ -76,22 +78,24 @@ class Setting:
     complaint: str | None = None
 
 
-class InvalidConfiguration(RequestError):
+class InvalidConnectorConfigError(RequestError):
     """Raised when a connector rejects a config. `settings` holds the invalid settings."""
 
-    def __init__(self, undone: str, settings: Collection[Setting]) -> None:
+    def __init__(self, undone: str, settings: Collection[SettingValidation]) -> None:
         details = " ".join(f"{setting.name}: {setting.complaint}" for setting in settings)
-        super().__init__(INVALID, "INVALID_CONFIG", f"{undone}: {details}")
+        super().__init__(INVALID_CONFIG_STATUS, "INVALID_CONFIG", f"{undone}: {details}")
         self.settings = tuple(settings)
 
 
-def settings_in(answer: Any, shown: Mapping[str, str | Secret]) -> tuple[Setting, ...]:
+def parse_validation_response(
+    answer: Any, shown: Mapping[str, str | Secret]
+) -> tuple[SettingValidation, ...]:
     """Parse a worker's config validation response into one result per setting.
 
     Raises LookupError, TypeError or a similar error if the response is malformed.
     """
     return tuple(
-        Setting(
+        SettingValidation(
             name=str(entry["value"]["name"]),
             documentation=str((entry.get("definition") or {}).get("documentation") or ""),
             complaint=_format_errors(entry["value"].get("errors") or (), shown),
@@ -105,4 +109,4 @@ def _format_errors(errors: Collection[Any], masked_config: Mapping[str, str | Se
     rejected values.
     """
     messages = dict.fromkeys(" ".join(str(error).split()).rstrip(".") for error in errors)
-    return without_secrets(f"{'; '.join(messages)}.", masked_config) if messages else None
+    return mask_secrets(f"{'; '.join(messages)}.", masked_config) if messages else None

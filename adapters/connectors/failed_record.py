@@ -37,7 +37,7 @@ _MAX_PARTITIONS: Final = 50
 IsUnreadable = Callable[[bytes], bool]
 
 
-class FailedAt(NamedTuple):
+class FailedRecordLocation(NamedTuple):
     """The location of the record that made a sink fail.
 
     If `is_exact` is false, this is the sink's position, and the culprit is this record or one shortly after it.
@@ -56,7 +56,7 @@ class _UnconsumedRange(NamedTuple):
     end: int
 
 
-def named_in(trace: str | None) -> PartitionOffset | None:
+def location_from_trace(trace: str | None) -> PartitionOffset | None:
     """Return the topic, partition and offset named in a stack trace, or None if it names none."""
     for expression in _LOCATION_PATTERNS:
         if found := expression.search(trace or ""):
@@ -64,15 +64,15 @@ def named_in(trace: str | None) -> PartitionOffset | None:
     return None
 
 
-async def failed_record(
+async def find_failed_record(
     pool: BrokerPool, snapshot: ClusterSnapshot, connector: Connector, trace: str
-) -> FailedAt | None:
+) -> FailedRecordLocation | None:
     """Locate the record that made a sink fail, or return None if neither the trace nor the offsets identify it.
 
     Raises AdapterError if a request fails.
     """
-    if (location := named_in(trace)) is not None:
-        return FailedAt(location, is_exact=True)
+    if (location := location_from_trace(trace)) is not None:
+        return FailedRecordLocation(location, is_exact=True)
     unread = [unconsumed async for unconsumed in _unconsumed_ranges(pool, snapshot, connector)]
     is_unreadable = next((test for marker, test in _CONVERTERS.items() if marker in trace), None)
     if is_unreadable is not None:
@@ -81,11 +81,11 @@ async def failed_record(
         )
         place = next((place for place in found if place is not None), None)
         if place is not None:
-            return FailedAt(place, is_exact=True)
+            return FailedRecordLocation(place, is_exact=True)
     if len(unread) != 1:
         return None
     (unconsumed,) = unread
-    return FailedAt(
+    return FailedRecordLocation(
         PartitionOffset(unconsumed.reader.topic.name, unconsumed.partition, unconsumed.first), is_exact=False
     )
 

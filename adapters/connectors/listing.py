@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, NamedTuple
 
-from ktui.adapters.connectors.answers import connector_in
+from ktui.adapters.connectors.answers import parse_connector
 from ktui.adapters.connectors.model import Connector
 
-Passwords = Callable[[str], frozenset[str] | None]
+PasswordLookup = Callable[[str], frozenset[str] | None]
 """A function that returns the config names a connector class declares as passwords, or None if that is unavailable."""
 
 
@@ -21,10 +21,10 @@ class _CacheEntry(NamedTuple):
     """Whether parsing the same JSON again would give the same result."""
 
 
-class Listing:
+class ConnectorListParser:
     """A caching parser for one worker's connector list. Only one thread may use it at a time."""
 
-    def __init__(self, passwords: Passwords, connect: str) -> None:
+    def __init__(self, passwords: PasswordLookup, connect: str) -> None:
         self._passwords = passwords
         self._connect = connect
         self._entries: dict[str, _CacheEntry] = {}
@@ -46,5 +46,5 @@ class Listing:
         # The list does not show configs, so the declared passwords only matter if a trace may repeat them.
         has_trace = any(part.get("trace") for part in (status["connector"], *status["tasks"]))
         declared = self._passwords(str(info["config"].get("connector.class"))) if has_trace else None
-        connector = connector_in(info, status, declared, self._connect)
+        connector = parse_connector(info, status, declared, self._connect)
         return _CacheEntry(item, connector, declared is not None or not has_trace)

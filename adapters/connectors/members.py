@@ -63,7 +63,7 @@ class ConnectMembers:
             )
             for connect in {connector.connect for connector in connectors}
         }
-        return tuple(without_workers(connector, gone[connector.connect]) for connector in connectors)
+        return tuple(with_departed_workers(connector, gone[connector.connect]) for connector in connectors)
 
     def _departed_workers(self, connect: str, connectors: Iterable[Connector]) -> frozenset[str]:
         """Return the workers of one Connect cluster that have left its group, which is the group with any of
@@ -119,7 +119,7 @@ class ConnectMembers:
         self._workers |= {name: workers for name, workers in members.items() if workers is not None}
 
 
-def without_workers(connector: Connector, gone: Collection[str]) -> Connector:
+def with_departed_workers(connector: Connector, gone: Collection[str]) -> Connector:
     """Return the connector with its departed workers recorded, and anything running on them marked UNASSIGNED."""
     lost = sorted(
         {worker for worker, state in connector.assignments if worker in gone and state in _ACTIVE_STATES}

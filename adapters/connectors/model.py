@@ -18,10 +18,10 @@ PAUSED: Final = "PAUSED"
 STOPPED: Final = "STOPPED"
 FAILED: Final = "FAILED"
 UNASSIGNED: Final = "UNASSIGNED"
-BETWEEN: Final = frozenset({UNASSIGNED, "RESTARTING"})
+TRANSIENT_STATES: Final = frozenset({UNASSIGNED, "RESTARTING"})
 """The states that normally last only a few seconds."""
 _WORST_FIRST: Final = (FAILED, UNASSIGNED, "RESTARTING", PAUSED, STOPPED, RUNNING)
-WANTED: Final = _WORST_FIRST.index(PAUSED)
+FIRST_HEALTHY_RANK: Final = _WORST_FIRST.index(PAUSED)
 """The first rank in the worst-first order at which a connector is in a state that was requested."""
 SINK: Final = "sink"
 NO_ADDRESS: Final = (
@@ -31,7 +31,7 @@ NO_ADDRESS: Final = (
 
 
 @frozen
-class Task:
+class ConnectorTask:
     """One task of a connector. `state` is the state name that Kafka Connect reports."""
 
     id: int
@@ -56,7 +56,7 @@ class Connector:
     """The connector type: `source` or `sink`."""
     state: str
     worker: str
-    tasks: tuple[Task, ...] = ()
+    tasks: tuple[ConnectorTask, ...] = ()
     class_name: str = ""
     """The connector's class name without its package."""
     topics: tuple[str, ...] = ()
@@ -86,7 +86,7 @@ class Connector:
         return f"{self.name} at {self.connect}" if self.has_twin else self.name
 
     @property
-    def failed(self) -> tuple[Task, ...]:
+    def failed(self) -> tuple[ConnectorTask, ...]:
         """Return the failed tasks."""
         return tuple(task for task in self.tasks if task.state == FAILED)
 
@@ -149,23 +149,23 @@ class Connector:
         return pattern is not None and pattern.matches(topic)
 
 
-def each_cluster_once(told: Iterable[Sequence[Connector]]) -> list[Sequence[Connector]]:
+def deduplicate_clusters(told: Iterable[Sequence[Connector]]) -> list[Sequence[Connector]]:
     """Return the workers' connector lists, dropping any that repeat another worker of the same cluster."""
     unique: list[Sequence[Connector]] = []
     for connectors in told:
-        if not connectors or not any(tell_the_same(connectors, known) for known in unique):
+        if not connectors or not any(is_same_listing(connectors, known) for known in unique):
             unique.append(connectors)
     return unique
 
 
-def tell_the_same(some: Sequence[Connector], others: Sequence[Connector]) -> bool:
+def is_same_listing(some: Sequence[Connector], others: Sequence[Connector]) -> bool:
     """Return whether two lists have the same connectors, each with an equal config and a worker in common."""
     return {connector.name for connector in some} == {connector.name for connector in others} and all(
         _compare_by_name(some, others)
     )
 
 
-def share_any(some: Sequence[Connector], others: Sequence[Connector]) -> bool:
+def have_common_connector(some: Sequence[Connector], others: Sequence[Connector]) -> bool:
     """Return whether two lists have at least one connector in common, judged by name, config and workers."""
     return any(_compare_by_name(some, others))
 
@@ -182,7 +182,7 @@ def _compare_by_name(connectors: Sequence[Connector], others: Sequence[Connector
             yield shares_worker and connector.config == other.config
 
 
-def told_apart(connectors: tuple[Connector, ...]) -> tuple[Connector, ...]:
+def mark_duplicate_names(connectors: tuple[Connector, ...]) -> tuple[Connector, ...]:
     """Return the connectors with `has_twin` set on those that share a name."""
     names = Counter(connector.name for connector in connectors)
     return tuple(
@@ -191,7 +191,7 @@ def told_apart(connectors: tuple[Connector, ...]) -> tuple[Connector, ...]:
     )
 
 
-def worst_first(connector: Connector) -> tuple[int, int, str]:
+def connector_sort_key(connector: Connector) -> tuple[int, int, str]:
     """Return a sort key that puts connectors in the worst state first."""
     states = {connector.state, *(task.state for task in connector.tasks)}
     ranks = [_WORST_FIRST.index(state) if state in _WORST_FIRST else 1 for state in states]
@@ -200,7 +200,7 @@ def worst_first(connector: Connector) -> tuple[int, int, str]:
 
 @method_aliases(in_trouble="unhealthy", is_asked="is_configured")
 @dataclass(frozen=True)
-class ConnectorsView:
+class ConnectorsSnapshot:
     """The most recently reported connectors of all Connect clusters, with any polling error."""
 
     connectors: tuple[Connector, ...] | None = None
@@ -233,4 +233,4 @@ class ConnectorsView:
         return len(self.unhealthy)
 
 
-NOT_ASKED: Final = ConnectorsView(reason=NO_ADDRESS)
+CONNECT_NOT_CONFIGURED: Final = ConnectorsSnapshot(reason=NO_ADDRESS)

@@ -10,8 +10,8 @@ from typing import Any, Final
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.json_file import read_json
-from ktui.adapters.connectors.secrets import without_logins
-from ktui.adapters.routes.masked import masked
+from ktui.adapters.connectors.secrets import mask_credentials
+from ktui.adapters.routes.masked import redact_url_credentials
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -19,7 +19,7 @@ _TOPIC, _PARTITION, _OFFSET = "kafka_topic", "kafka_partition", "kafka_offset"
 _MASKED_CREDENTIALS: Final = "://***@"
 _OFFSET_PATTERN: Final = re.compile(r"\s*(.+?)\s*:\s*(\d+)\s*=\s*(\d+)\s*")
 
-Fields = frozenset[tuple[str, str]]
+NormalizedFields = frozenset[tuple[str, str]]
 
 
 @method_aliases(place="partition_key", told="offset_text", where="partition_text")
@@ -35,17 +35,17 @@ class SourceOffset:
         """Return the partition for display, such as `orders:3` for a sink, with credentials masked."""
         if self.partition.keys() == {_TOPIC, _PARTITION}:
             return f"{self.partition[_TOPIC]}:{self.partition[_PARTITION]}"
-        return without_logins(_format_fields(self.partition))
+        return mask_credentials(_format_fields(self.partition))
 
     @property
     def offset_text(self) -> str:
         """Return the offset for display, with credentials masked."""
         if self.offset is not None and self.offset.keys() == {_OFFSET}:
             return str(self.offset[_OFFSET])
-        return "none" if self.offset is None else without_logins(_format_fields(self.offset))
+        return "none" if self.offset is None else mask_credentials(_format_fields(self.offset))
 
     @property
-    def partition_key(self) -> Fields:
+    def partition_key(self) -> NormalizedFields:
         """Return a hashable key that identifies the partition regardless of field order."""
         return _normalize_fields(self.partition)
 
@@ -63,7 +63,7 @@ class SourceOffset:
         return {"partition": self.partition, "offset": self.offset}
 
 
-def offsets_in(document: Any) -> tuple[SourceOffset, ...]:
+def offsets_from_json(document: Any) -> tuple[SourceOffset, ...]:
     """Parse the REST API's offsets document. Raises LookupError, TypeError or a similar error if it is malformed."""
     return tuple(_create_offset(entry["partition"], entry["offset"]) for entry in document["offsets"])
 
@@ -72,7 +72,7 @@ def read_offsets(path: str | Path) -> tuple[SourceOffset, ...]:
     """Read offsets from a file written by `ktui connector offsets --json`. Raises ConfigError if it is invalid."""
     document = read_json(path)
     try:
-        found = offsets_in(document)
+        found = offsets_from_json(document)
     except (LookupError, TypeError, AttributeError):
         found = ()
     if not found:
@@ -86,9 +86,11 @@ def read_offsets(path: str | Path) -> tuple[SourceOffset, ...]:
     return found
 
 
-def shown(offsets: Iterable[SourceOffset]) -> dict[str, Any]:
+def masked_offsets_document(offsets: Iterable[SourceOffset]) -> dict[str, Any]:
     """Return the offsets as a REST API document with credentials masked, for display."""
-    found: dict[str, Any] = json.loads(masked(json.dumps({"offsets": [entry.document for entry in offsets]})))
+    found: dict[str, Any] = json.loads(
+        redact_url_credentials(json.dumps({"offsets": [entry.document for entry in offsets]}))
+    )
     return found
 
 
@@ -97,7 +99,7 @@ def parse_offsets(typed: Iterable[str]) -> Sequence[SourceOffset]:
 
     Raises ConfigError if an argument is invalid or a partition is repeated.
     """
-    found: dict[Fields, SourceOffset] = {}
+    found: dict[NormalizedFields, SourceOffset] = {}
     for text in typed:
         match = _OFFSET_PATTERN.fullmatch(text)
         if match is None:
@@ -110,7 +112,7 @@ def parse_offsets(typed: Iterable[str]) -> Sequence[SourceOffset]:
     return tuple(found.values())
 
 
-def with_typed(offsets: Iterable[SourceOffset], typed: Iterable[SourceOffset]) -> tuple[SourceOffset, ...]:
+def merge_offsets(offsets: Iterable[SourceOffset], typed: Iterable[SourceOffset]) -> tuple[SourceOffset, ...]:
     """Merge offsets from a file with typed ones, which take priority. Workers also use the last entry per partition."""
     return tuple({entry.partition_key: entry for entry in (*offsets, *typed)}.values())
 
@@ -120,7 +122,7 @@ def _create_offset(partition: Mapping[str, Any], offset: Mapping[str, Any] | Non
     return SourceOffset(dict(partition.items()), None if offset is None else dict(offset.items()))
 
 
-def _normalize_fields(value: Mapping[str, Any]) -> Fields:
+def _normalize_fields(value: Mapping[str, Any]) -> NormalizedFields:
     """Return a JSON object's fields as a comparable set in which `"7"` equals 7, as it does for workers."""
     return frozenset((name, json.dumps(part, sort_keys=True).strip('"')) for name, part in value.items())
 

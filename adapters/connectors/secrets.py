@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from ktui.adapters.common.masking import MASK
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.routes.masked import masked
+from ktui.adapters.routes.masked import redact_url_credentials
 
 _SECRET_NAME_PATTERN: Final = (
     r"passw|passphrase|pwd|secret|token|credential|jaas|authorization|cookie|user[._-]?info|keystore[._-]?key"
@@ -42,7 +42,7 @@ _PASSWORD_PREFIX: Final = r"((?<![\w./:-])[\w.-]++[/:]|(?<!\S)-\w\s++)"
 """Matches the text before a password in a command or connection string: `me/`, `me:` or `-p `."""
 
 
-def hidden(config: Mapping[str, Any], declared: Collection[str] | None) -> dict[str, str | Secret]:
+def mask_config(config: Mapping[str, Any], declared: Collection[str] | None) -> dict[str, str | Secret]:
     """Return the config with secret values wrapped in `Secret`, and masked where other values repeat them.
 
     `declared` names the settings that the connector declares as passwords. If it is None (unknown), every value
@@ -72,10 +72,10 @@ def _mask_repeated_secrets(text: str, secrets: Mapping[str, Secret]) -> str:
             special[name] = secret
         elif len(word) >= _MIN_SECRET_LENGTH and word in text:
             text = re.sub(rf"{_PASSWORD_PREFIX}{re.escape(word)}(?![\w./:-])", rf"\g<1>{MASK}", text)
-    return without_secrets(text, special)
+    return mask_secrets(text, special)
 
 
-def without_secrets(trace: str, config: Mapping[str, str | Secret]) -> str:
+def mask_secrets(trace: str, config: Mapping[str, str | Secret]) -> str:
     """Mask a config's secret values and any recognizable credentials in a text.
 
     Longer secrets are replaced first, because one secret may be a prefix of another.
@@ -84,12 +84,12 @@ def without_secrets(trace: str, config: Mapping[str, str | Secret]) -> str:
     for secret in sorted(secrets, key=len, reverse=True):
         if len(secret) >= _MIN_SECRET_LENGTH:
             trace = trace.replace(secret, MASK)
-    return without_logins(trace)
+    return mask_credentials(trace)
 
 
-def without_logins(text: str) -> str:
+def mask_credentials(text: str) -> str:
     """Mask the credentials in URLs, HTTP headers and `name=value` settings within a text."""
-    text = _ORACLE.sub(rf"\g<1>{MASK}@", masked(text))
+    text = _ORACLE.sub(rf"\g<1>{MASK}@", redact_url_credentials(text))
     parts: list[str] = []
     end = 0
     for setting in _SETTING.finditer(text):
@@ -120,10 +120,10 @@ def _is_secret_name(word: str) -> bool:
     return _SECRET_NAME.search(word) is not None and _EXCEPTION_NAME.search(word) is None
 
 
-def has_stars_for_secrets(text: str) -> bool:
+def has_masked_credentials(text: str) -> bool:
     """Return whether the text contains `***` in a position where a credential would have been masked."""
     probe = text.replace(MASK, _PROBE_SECRET)
-    return without_logins(probe).count(_PROBE_SECRET) < probe.count(_PROBE_SECRET)
+    return mask_credentials(probe).count(_PROBE_SECRET) < probe.count(_PROBE_SECRET)
 
 
 def _to_text(value: Any) -> str:

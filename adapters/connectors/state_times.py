@@ -9,7 +9,7 @@ from typing import NamedTuple, TypeAlias
 from ktui.adapters.connectors.model import Connector
 from ktui.aliases import method_aliases
 
-Part: TypeAlias = tuple[str, int | None]
+InstanceId: TypeAlias = tuple[str, int | None]
 """A connector name and a task ID, or None for the connector instance itself."""
 
 
@@ -21,7 +21,9 @@ class _ObservedState(NamedTuple):
     """The stack trace, which changes when the instance fails again."""
 
 
-def with_times(connectors: Iterable[Connector], times: Mapping[Part, float | None]) -> tuple[Connector, ...]:
+def with_state_times(
+    connectors: Iterable[Connector], times: Mapping[InstanceId, float | None]
+) -> tuple[Connector, ...]:
     """Return the connectors with `since` set on them and their tasks from `times`, in seconds since the epoch."""
     return tuple(
         replace(
@@ -44,8 +46,8 @@ class StateTimes:
     """
 
     def __init__(self) -> None:
-        self._observed: dict[Part, _ObservedState] | None = None
-        self._times: dict[Part, float | None] = {}
+        self._observed: dict[InstanceId, _ObservedState] | None = None
+        self._times: dict[InstanceId, float | None] = {}
 
     def observe(self, connectors: Sequence[Connector], now: float) -> tuple[Connector, ...]:
         """Record the states from a poll at `now`, and return the connectors with their state start times."""
@@ -56,9 +58,9 @@ class StateTimes:
             else now
             for instance, state in self._observed.items()
         }
-        return with_times(connectors, self._times)
+        return with_state_times(connectors, self._times)
 
-    def learn(self, told: Mapping[Part, float]) -> None:
+    def learn(self, told: Mapping[InstanceId, float]) -> None:
         """Fill in the start times of states that began before the first poll."""
         self._times |= {
             instance: timestamp
@@ -67,7 +69,7 @@ class StateTimes:
         }
 
 
-def _instance_states(connectors: Iterable[Connector]) -> Iterator[tuple[Part, _ObservedState]]:
+def _instance_states(connectors: Iterable[Connector]) -> Iterator[tuple[InstanceId, _ObservedState]]:
     """Yield the ID and observed state of each connector and task."""
     for connector in connectors:
         yield (connector.name, None), _ObservedState(connector.state, connector.trace)

@@ -19,8 +19,8 @@ from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connectors.model import Connector
-from ktui.adapters.connectors.state_times import Part, with_times
-from ktui.adapters.records.partitioning.partitioners import partition_of
+from ktui.adapters.connectors.state_times import InstanceId, with_state_times
+from ktui.adapters.records.partitioning.partitioners import partition_for_key
 from ktui.adapters.records.reading.record_stream import RecordStream
 
 _STATUS_TOPIC_NAME: Final = re.compile(r"connect.*status", re.IGNORECASE)
@@ -36,21 +36,21 @@ _FIRST_SPAN: Final = 500
 class _ExpectedStatus(NamedTuple):
     """The state and worker that the status record of a connector or task must match."""
 
-    part: Part
+    part: InstanceId
     state: str
     worker: str
 
 
-async def states_since(
+async def read_state_times(
     pool: BrokerPool, topics: TopicMap, connectors: Iterable[Connector]
-) -> Mapping[Part, float]:
+) -> Mapping[InstanceId, float]:
     """Return when each connector and task entered its state, in seconds since the epoch, as far as the status
     topic shows.
 
     This never raises AdapterError.
     """
     wanted = dict(_expected_statuses(connectors))
-    found: dict[Part, float] = {}
+    found: dict[InstanceId, float] = {}
     names = [topic.name for topic in topics if _STATUS_TOPIC_NAME.search(topic.name)]
     for name in names[:_MAX_TOPICS]:
         remaining = {key: expected for key, expected in wanted.items() if expected.part not in found}
@@ -59,7 +59,7 @@ async def states_since(
     return found
 
 
-async def with_states_since(
+async def load_state_times(
     pool: BrokerPool, topics: TopicMap, connectors: Sequence[Connector]
 ) -> tuple[Connector, ...]:
     """Return the connectors with their state start times read from the status topics.
@@ -69,7 +69,7 @@ async def with_states_since(
     dated: dict[tuple[str, str], Connector] = {}
     for connect in dict.fromkeys(connector.connect for connector in connectors):
         cluster_connectors = [connector for connector in connectors if connector.connect == connect]
-        found = with_times(cluster_connectors, await states_since(pool, topics, cluster_connectors))
+        found = with_state_times(cluster_connectors, await read_state_times(pool, topics, cluster_connectors))
         dated |= {(connect, connector.name): connector for connector in found}
     return tuple(dated[connector.connect, connector.name] for connector in connectors)
 
@@ -86,7 +86,7 @@ def _expected_statuses(connectors: Iterable[Connector]) -> Iterable[tuple[bytes,
 
 async def _scan_status_topic(
     pool: BrokerPool, name: str, wanted: Mapping[bytes, _ExpectedStatus]
-) -> dict[Part, float]:
+) -> dict[InstanceId, float]:
     """Return the state start times found in one candidate status topic, or nothing if it cannot be opened."""
     try:
         reader = await PartitionReader.open(
@@ -96,7 +96,7 @@ async def _scan_status_topic(
         return {}
     by_partition: defaultdict[int, dict[bytes, _ExpectedStatus]] = defaultdict(dict)
     for key, expected in wanted.items():
-        by_partition[partition_of("murmur2", key, max(1, len(reader.partitions)))][key] = expected
+        by_partition[partition_for_key("murmur2", key, max(1, len(reader.partitions)))][key] = expected
     results = await asyncio.gather(
         *(
             _StatusPartitionScanner(reader, index).read(
@@ -117,11 +117,13 @@ class _StatusPartitionScanner:
         self._index = index
         self._bytes = 0
 
-    async def read(self, start: int, end: int, wanted: Mapping[bytes, _ExpectedStatus]) -> dict[Part, float]:
+    async def read(
+        self, start: int, end: int, wanted: Mapping[bytes, _ExpectedStatus]
+    ) -> dict[InstanceId, float]:
         """Scan backwards for the latest record of each key, and return the times of those that match the
         expected status.
         """
-        remaining, found, span = dict(wanted), dict[Part, float](), _FIRST_SPAN
+        remaining, found, span = dict(wanted), dict[InstanceId, float](), _FIRST_SPAN
         while remaining and end > start and self._bytes < _MAX_BYTES:
             first = max(start, end - span)
             try:

@@ -6,7 +6,7 @@ import re
 from functools import lru_cache
 from typing import Final
 
-from ktui.adapters.typed.expressions import TakesTooLong, is_found
+from ktui.adapters.typed.expressions import RegexTimeoutError, safe_search
 from ktui.aliases import method_aliases
 
 _FLAGS: Final = re.compile(r"\A(?:\(\?[a-z]+\))?")
@@ -34,8 +34,8 @@ class TopicPattern:
         if self._is_slow:
             return False
         try:
-            return is_found(self._expression, topic)
-        except TakesTooLong:
+            return safe_search(self._expression, topic)
+        except RegexTimeoutError:
             self._is_slow = True
             return False
 

@@ -12,18 +12,24 @@ from itertools import chain, combinations
 from typing import Final
 
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connectors.model import Connector, ConnectorsView, share_any, tell_the_same, told_apart
-from ktui.adapters.connectors.state_times import Part, StateTimes
-from ktui.adapters.connectors.worker import Worker
+from ktui.adapters.connectors.model import (
+    Connector,
+    ConnectorsSnapshot,
+    have_common_connector,
+    is_same_listing,
+    mark_duplicate_names,
+)
+from ktui.adapters.connectors.state_times import InstanceId, StateTimes
+from ktui.adapters.connectors.worker import ConnectWorker
 from ktui.aliases import method_aliases
 
 log = logging.getLogger(__name__)
 
-PERIOD_S: Final = 2.0
+POLL_INTERVAL_S: Final = 2.0
 _IDLE_FACTOR: Final = 3
 """The minimum pause after a poll, as a multiple of its duration. Thousands of traces add up to several megabytes."""
 
-ReadTimes = Callable[[Sequence[Connector]], Awaitable[Mapping[Part, float] | None]]
+ReadTimes = Callable[[Sequence[Connector]], Awaitable[Mapping[InstanceId, float] | None]]
 """A function that returns the start times of the states seen in the first poll, or None if they cannot be read yet."""
 
 
@@ -36,13 +42,13 @@ async def _skip_membership_check(connectors: Sequence[Connector]) -> tuple[Conne
     return tuple(connectors)
 
 
-async def _no_state_times(connectors: Sequence[Connector]) -> Mapping[Part, float]:
+async def _no_state_times(connectors: Sequence[Connector]) -> Mapping[InstanceId, float]:
     """Return no state start times. This is the default `ReadTimes`."""
     del connectors
     return {}
 
 
-class ConnectorWatch:
+class ConnectorPoller:
     """A poller that lists one worker's connectors and publishes a snapshot when they change.
 
     `pace` multiplies the poll interval.
@@ -50,8 +56,8 @@ class ConnectorWatch:
 
     def __init__(
         self,
-        worker: Worker,
-        take: Callable[[ConnectorsView], None],
+        worker: ConnectWorker,
+        take: Callable[[ConnectorsSnapshot], None],
         read_times: ReadTimes = _no_state_times,
         read_members: ReadMembers = _skip_membership_check,
     ) -> None:
@@ -61,7 +67,7 @@ class ConnectorWatch:
         self._read_members = read_members
         self._times = StateTimes()
         self._times_task: asyncio.Task[None] | None = None
-        self._snapshot = ConnectorsView()
+        self._snapshot = ConnectorsSnapshot()
         self.pace = 1.0
 
     async def run(self) -> None:
@@ -75,18 +81,18 @@ class ConnectorWatch:
                     self._snapshot = snapshot
                     self._publish(snapshot)
                 took_s = 0.0 if snapshot.reason is not None else time.monotonic() - started_at
-                await asyncio.sleep(max(PERIOD_S * self.pace - took_s, _IDLE_FACTOR * took_s))
+                await asyncio.sleep(max(POLL_INTERVAL_S * self.pace - took_s, _IDLE_FACTOR * took_s))
         finally:
             if self._times_task is not None:
                 self._times_task.cancel()
 
-    async def _poll(self) -> ConnectorsView:
+    async def _poll(self) -> ConnectorsSnapshot:
         """List the connectors once. On failure, return the previous snapshot with the error added."""
         try:
             connectors = await self._read_members(await self._worker.connectors())
             if self._times_task is None:
                 self._times_task = asyncio.create_task(self._load_state_times(connectors))
-            return ConnectorsView(self._times.observe(connectors, time.time()), None)
+            return ConnectorsSnapshot(self._times.observe(connectors, time.time()), None)
         except AdapterError as error:
             reason = str(error)
         except Exception as error:
@@ -107,21 +113,21 @@ class ConnectorWatch:
             self._times.learn(times)
 
 
-class ConnectorWatches:
+class ConnectorPollerGroup:
     """A set of independent pollers, one per worker, whose snapshots are merged. A hung worker delays only its own."""
 
     def __init__(
         self,
-        workers: Sequence[Worker],
-        take: Callable[[ConnectorsView], None],
+        workers: Sequence[ConnectWorker],
+        take: Callable[[ConnectorsSnapshot], None],
         read_times: ReadTimes = _no_state_times,
         read_members: ReadMembers = _skip_membership_check,
     ) -> None:
         self._publish = take
-        self._snapshots = [ConnectorsView() for _ in workers]
-        self._grouping = Pairs()
+        self._snapshots = [ConnectorsSnapshot() for _ in workers]
+        self._grouping = WorkerGrouping()
         self._pollers = [
-            ConnectorWatch(worker, partial(self._update_snapshot, index), read_times, read_members)
+            ConnectorPoller(worker, partial(self._update_snapshot, index), read_times, read_members)
             for index, worker in enumerate(workers)
         ]
 
@@ -136,14 +142,18 @@ class ConnectorWatches:
         for poller in self._pollers:
             poller.pace = factor
 
-    def _update_snapshot(self, index: int, snapshot: ConnectorsView) -> None:
+    def _update_snapshot(self, index: int, snapshot: ConnectorsSnapshot) -> None:
         """Store one worker's snapshot and publish the merged result."""
         self._snapshots[index] = snapshot
-        self._publish(snapshot if len(self._snapshots) == 1 else joined(self._snapshots, self._grouping))
+        self._publish(
+            snapshot
+            if len(self._snapshots) == 1
+            else merge_connector_snapshots(self._snapshots, self._grouping)
+        )
 
 
 @method_aliases(one_of_each="one_per_cluster")
-class Pairs:
+class WorkerGrouping:
     """A record of which workers belong to the same Connect cluster, which Kafka Connect does not report.
 
     Two workers are paired once they list the same connectors at the same time. A later difference may only mean
@@ -153,16 +163,16 @@ class Pairs:
     def __init__(self) -> None:
         self._same_cluster: set[tuple[int, int]] = set()
 
-    def one_per_cluster(self, views: Sequence[ConnectorsView]) -> list[ConnectorsView]:
+    def one_per_cluster(self, views: Sequence[ConnectorsSnapshot]) -> list[ConnectorsSnapshot]:
         """Update the pairing and return one snapshot per Connect cluster, preferring workers that respond."""
         for pair in combinations(range(len(views)), 2):
             first, second = (views[index] for index in pair)
             if not first.connectors or not second.connectors:
                 continue
             both_respond = first.reason is None and second.reason is None
-            if tell_the_same(first.connectors, second.connectors):
+            if is_same_listing(first.connectors, second.connectors):
                 self._same_cluster.add(pair)
-            elif both_respond and not share_any(first.connectors, second.connectors):
+            elif both_respond and not have_common_connector(first.connectors, second.connectors):
                 self._same_cluster.discard(pair)
         chosen: list[int] = []
         for index in sorted(range(len(views)), key=lambda index: views[index].reason is not None):
@@ -171,16 +181,18 @@ class Pairs:
         return [views[index] for index in sorted(chosen)]
 
 
-def joined(views: Sequence[ConnectorsView], pairs: Pairs | None = None) -> ConnectorsView:
+def merge_connector_snapshots(
+    views: Sequence[ConnectorsSnapshot], pairs: WorkerGrouping | None = None
+) -> ConnectorsSnapshot:
     """Merge the workers' snapshots into one, with the errors of any unresponsive workers.
 
     `pairs` carries over the worker grouping from earlier snapshots.
     """
-    per_cluster = (pairs or Pairs()).one_per_cluster(views)
+    per_cluster = (pairs or WorkerGrouping()).one_per_cluster(views)
     known = [snapshot.connectors for snapshot in per_cluster if snapshot.connectors is not None]
     failed = [snapshot for snapshot in views if snapshot.reason is not None]
-    return ConnectorsView(
-        told_apart(tuple(chain.from_iterable(known))) if known else None,
+    return ConnectorsSnapshot(
+        mark_duplicate_names(tuple(chain.from_iterable(known))) if known else None,
         "; ".join(str(snapshot.reason) for snapshot in failed) or None,
         min((snapshot.since for snapshot in failed), default=0.0),
         is_whole=bool(failed) and all(snapshot.reason is None for snapshot in per_cluster),

@@ -17,20 +17,31 @@ from typing import Any, Final, TypeVar
 from urllib.parse import quote
 
 from ktui.adapters.authentication.security import TlsSettings
-from ktui.adapters.authentication.tls import web_context_of
+from ktui.adapters.authentication.tls import create_https_context
 from ktui.adapters.common.daemon_thread import start
-from ktui.adapters.common.errors import ConnectionBroke, NoResponseError, ProtocolError, RequestError
+from ktui.adapters.common.errors import ConnectionLostError, NoResponseError, ProtocolError, RequestError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import WebAddress
-from ktui.adapters.connectors.answers import NO_SUCH_CLASS, REBALANCING, connector_in, refusal, without_class
-from ktui.adapters.connectors.configuration import Configuration, Setting, Values, settings_in
-from ktui.adapters.connectors.listing import Listing
+from ktui.adapters.connectors.answers import (
+    NO_SUCH_CLASS,
+    REBALANCING,
+    missing_plugin_connector,
+    parse_connector,
+    worker_http_error,
+)
+from ktui.adapters.connectors.configuration import (
+    ConfigSecrets,
+    ConnectorConfig,
+    SettingValidation,
+    parse_validation_response,
+)
+from ktui.adapters.connectors.listing import ConnectorListParser
 from ktui.adapters.connectors.model import Connector
-from ktui.adapters.connectors.offsets import SourceOffset, offsets_in
-from ktui.adapters.connectors.secrets import hidden, without_secrets
-from ktui.adapters.routes.route import Route
+from ktui.adapters.connectors.offsets import SourceOffset, offsets_from_json
+from ktui.adapters.connectors.secrets import mask_config, mask_secrets
+from ktui.adapters.routes.route import Tunnel
 from ktui.adapters.routes.web import NoRedirects
-from ktui.adapters.routes.web_server import WebServer, reason_of
+from ktui.adapters.routes.web_server import JsonHttpClient, describe_http_error
 from ktui.aliases import method_aliases
 
 NOT_FOUND: Final = 404
@@ -58,11 +69,11 @@ T = TypeVar("T")
 
 
 @method_aliases(check="validate", declared="declared_passwords", kinds="plugin_classes")
-class Worker:
+class ConnectWorker:
     """An async client for one Connect worker. Each request runs in its own thread, so a hung worker blocks
     nothing else.
 
-    `ConnectionBroke` means that a request was sent and its outcome is unknown. Any other `NoResponseError`
+    `ConnectionLostError` means that a request was sent and its outcome is unknown. Any other `NoResponseError`
     means that it was not sent.
     """
 
@@ -71,7 +82,7 @@ class Worker:
         address: WebAddress,
         *,
         timeout_s: float,
-        via: Route | None = None,
+        via: Tunnel | None = None,
         tls: TlsSettings | None = None,
         words: tuple[str, ...] = (),
     ) -> None:
@@ -82,10 +93,10 @@ class Worker:
         self.url = address.url
         self.words = words
         self._timeout_s = timeout_s
-        self._rest = Rest(address, timeout_s, via, tls)
+        self._rest = ConnectRestClient(address, timeout_s, via, tls)
         self._declared: dict[str, frozenset[str]] = {}
         """The names of the password settings, by connector class."""
-        self._listing = Listing(self._password_settings, self.url)
+        self._listing = ConnectorListParser(self._password_settings, self.url)
 
     async def connectors(self) -> tuple[Connector, ...]:
         """Fetch all connectors with their tasks."""
@@ -104,17 +115,17 @@ class Worker:
         """Return the class names of the installed connector plugins."""
         return await self._run_in_thread(self._fetch_plugin_classes)
 
-    async def configuration(self, name: str) -> Configuration:
+    async def configuration(self, name: str) -> ConnectorConfig:
         """Fetch a connector's config. Raises RequestError if the connector does not exist."""
         return await self._run_in_thread(partial(self._fetch_configuration, name))
 
-    async def declared_passwords(self, values: Values) -> Configuration:
+    async def declared_passwords(self, values: ConfigSecrets) -> ConnectorConfig:
         """Return an empty config that lists the password settings of the connector class named in `values`."""
         return await self._run_in_thread(
-            lambda: Configuration({}, self._password_settings(_connector_class(values)))
+            lambda: ConnectorConfig({}, self._password_settings(_connector_class(values)))
         )
 
-    async def validate(self, name: str, values: Values) -> tuple[Setting, ...]:
+    async def validate(self, name: str, values: ConfigSecrets) -> tuple[SettingValidation, ...]:
         """Validate a connector config and return the result for each setting.
 
         If the class is not installed, the only result is an error for `connector.class`.
@@ -129,7 +140,7 @@ class Worker:
     async def offsets(self, name: str) -> tuple[SourceOffset, ...]:
         """Fetch a connector's offsets. Raises RequestError on workers older than 3.5."""
         response = await self._run_in_thread(partial(self._connector_request, "GET", name, "/offsets"))
-        return self._parse_response(lambda: offsets_in(response))
+        return self._parse_response(lambda: offsets_from_json(response))
 
     async def send(self, method: str, name: str, action: str = "", sent: Secret | None = None) -> Any:
         """Send a request that changes a connector, such as `PUT …/pause`, and return the JSON response or None.
@@ -138,18 +149,18 @@ class Worker:
         """
         return await self._run_in_thread(partial(self._connector_request, method, name, action, sent))
 
-    async def create(self, name: str, values: Values, initial_state: str | None = None) -> None:
+    async def create(self, name: str, values: ConfigSecrets, initial_state: str | None = None) -> None:
         """Create a connector. Raises RequestError if the name is already in use."""
         extras = {} if initial_state is None else {"initial_state": initial_state}
         body = Secret(json.dumps({"name": name, **extras, "config": _reveal_values(values)}))
         await self._run_in_thread(partial(self._request_with_retry, "POST", "/connectors", body))
 
     async def _run_in_thread(self, work: Callable[[], T]) -> T:
-        """Run a blocking request in its own thread. Raises `ConnectionBroke` if it exceeds the timeout."""
+        """Run a blocking request in its own thread. Raises `ConnectionLostError` if it exceeds the timeout."""
         future = start(work, f"ask {self.url}")
         await asyncio.wait([future], timeout=self._timeout_s)
         if not future.done():
-            raise ConnectionBroke(f"{self.url} did not respond within {self._timeout_s:g} s")
+            raise ConnectionLostError(f"{self.url} did not respond within {self._timeout_s:g} s")
         outcome = future.result()
         if isinstance(outcome, Exception):
             raise outcome
@@ -172,8 +183,8 @@ class Worker:
         """Return a copy of the error with the request's secrets masked, because workers quote rejected values."""
         document = json.loads(body.reveal())
         config = document.get("config", document)
-        masked_config = hidden(config, self._password_settings(str(config.get(_CLASS))))
-        return type(error)(error.code, error.name, without_secrets(str(error), masked_config))
+        masked_config = mask_config(config, self._password_settings(str(config.get(_CLASS))))
+        return type(error)(error.code, error.name, mask_secrets(str(error), masked_config))
 
     def _connector_request(self, method: str, name: str, action: str = "", body: Secret | None = None) -> Any:
         """Send a request to one connector's endpoint, explaining errors from old workers and rejected names.
@@ -226,7 +237,7 @@ class Worker:
             info, status = self._get_resource(name), self._get_resource(name, "/status")
         except RequestError as error:
             if NO_SUCH_CLASS in str(error):
-                return without_class(name, str(error), self.url)
+                return missing_plugin_connector(name, str(error), self.url)
             if error.name != NOT_IN_PATH:
                 raise
             listed = self._parse_response(lambda: self._rest.request("GET", _LIST_PATH).get(name))
@@ -249,19 +260,19 @@ class Worker:
     def _build_connector(self, info: Any, status: Any) -> Connector:
         """Build a connector from its info and status responses, masking its declared passwords."""
         declared = self._password_settings(str(info["config"].get(_CLASS)))
-        return connector_in(info, status, declared, self.url)
+        return parse_connector(info, status, declared, self.url)
 
-    def _fetch_configuration(self, name: str) -> Configuration:
+    def _fetch_configuration(self, name: str) -> ConnectorConfig:
         response = self._get_resource(name, "/config")
         values = self._parse_response(
             lambda: {key: Secret(str(value)) for key, value in response.items() if value is not None}
         )
-        return Configuration(values, self._password_settings(_connector_class(values)))
+        return ConnectorConfig(values, self._password_settings(_connector_class(values)))
 
-    def _validate_config(self, name: str, values: Values) -> tuple[Setting, ...]:
+    def _validate_config(self, name: str, values: ConfigSecrets) -> tuple[SettingValidation, ...]:
         """Send a config to the plugin's validation endpoint, masking secrets in the results and errors."""
         class_name = _connector_class(values)
-        masked_config = Configuration({}, self._password_settings(class_name)).masked(values)
+        masked_config = ConnectorConfig({}, self._password_settings(class_name)).masked(values)
         path = f"/connector-plugins/{quote(class_name, safe='')}/config/validate"
         try:
             response = self._rest.request(
@@ -270,14 +281,14 @@ class Worker:
         except RequestError as error:
             if NO_SUCH_CLASS in str(error):
                 return (
-                    Setting(
+                    SettingValidation(
                         _CLASS,
                         complaint="this class is not installed on the worker. "
                         f"Installed classes: {self._format_plugin_classes()}.",
                     ),
                 )
-            raise RequestError(error.code, error.name, without_secrets(str(error), masked_config)) from None
-        return self._parse_response(lambda: settings_in(response, masked_config))
+            raise RequestError(error.code, error.name, mask_secrets(str(error), masked_config)) from None
+        return self._parse_response(lambda: parse_validation_response(response, masked_config))
 
     def _format_plugin_classes(self) -> str:
         """Return the installed connector classes, without their packages, as a comma-separated list."""
@@ -321,35 +332,35 @@ def _is_unsupported_endpoint(error: RequestError) -> bool:
     )
 
 
-def configured(values: Values) -> Secret:
+def config_request_body(values: ConfigSecrets) -> Secret:
     """Serialize config values as the JSON body of `PUT …/config`."""
     return Secret(json.dumps(_reveal_values(values)))
 
 
-def _reveal_values(values: Values) -> dict[str, str]:
+def _reveal_values(values: ConfigSecrets) -> dict[str, str]:
     """Return the config values as plain strings, with secrets exposed."""
     return {name: value.reveal() for name, value in values.items()}
 
 
-def _connector_class(values: Values) -> str:
+def _connector_class(values: ConfigSecrets) -> str:
     """Return the `connector.class` setting, or "" if it is missing."""
     return values[_CLASS].reveal() if _CLASS in values else ""
 
 
 @method_aliases(ask="request")
-class Rest:
+class ConnectRestClient:
     """A blocking HTTP client that exchanges JSON with a Connect worker and maps failures to adapter errors.
 
-    `ConnectionBroke` means that a request was sent and its outcome is unknown. Any other `NoResponseError`
+    `ConnectionLostError` means that a request was sent and its outcome is unknown. Any other `NoResponseError`
     means that it was not sent.
     """
 
     def __init__(
-        self, address: WebAddress, timeout_s: float, via: Route | None, tls: TlsSettings | None
+        self, address: WebAddress, timeout_s: float, via: Tunnel | None, tls: TlsSettings | None
     ) -> None:
         """Create a client. Raises ConfigError if the certificates are unusable."""
         self.url = address.url
-        self._server = WebServer(address, timeout_s, via, web_context_of(tls), NoRedirects)
+        self._server = JsonHttpClient(address, timeout_s, via, create_https_context(tls), NoRedirects)
 
     def request(self, method: str, path: str, sent: Secret | None = None) -> Any:
         """Send a request with the optional JSON body `sent`, and return the parsed response, or None if it is empty."""
@@ -357,13 +368,13 @@ class Rest:
             body = self._server.request(path, None if sent is None else sent.reveal().encode(), method)
         except urllib.error.HTTPError as error:
             with error:
-                raise refusal(self.url, error.code, error.read()) from None
+                raise worker_http_error(self.url, error.code, error.read()) from None
         except urllib.error.URLError as error:
             raise NoResponseError(
-                f"Cannot connect to the Connect worker at {self.url}: {reason_of(error.reason)}."
+                f"Cannot connect to the Connect worker at {self.url}: {describe_http_error(error.reason)}."
             ) from None
         except (OSError, UnicodeError, http.client.HTTPException) as error:
-            raise ConnectionBroke(f"{self.url} did not respond: {reason_of(error)}.") from None
+            raise ConnectionLostError(f"{self.url} did not respond: {describe_http_error(error)}.") from None
         try:
             return json.loads(body) if body else None
         except (ValueError, RecursionError):

@@ -13,35 +13,41 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.dead_letters.journal import Ending, Sent, ending_of, journal_path, read_journal
+from ktui.adapters.dead_letters.journal import (
+    BatchOutcome,
+    JournalState,
+    check_batch_outcome,
+    journal_path,
+    read_journal,
+)
 from ktui.adapters.dead_letters.letter import (
-    Cause,
-    Letter,
+    DeadLetter,
+    FailureCause,
     LetterId,
-    Origin,
-    known_time,
-    letter_of,
+    SourceLocation,
+    parse_dead_letter,
     times_sent_back,
+    valid_timestamp,
 )
 from ktui.adapters.dead_letters.masks import origin_headers
-from ktui.adapters.dead_letters.topic_log import Brokers, TopicLog
+from ktui.adapters.dead_letters.topic_log import TopicAccess, TopicLog
 from ktui.adapters.records.record import Headers
 from ktui.frozen import frozen
 
-MOST_LETTERS: Final = 1_000_000
-MOST_CAUSES: Final = 2_000
-LISTED: Final = 500
+MAX_COUNTED_LETTERS: Final = 1_000_000
+MAX_CAUSES: Final = 2_000
+MAX_LISTED_LETTERS: Final = 500
 """The number of most recent dead letters retained per cause for listing."""
 _SAMPLE_OFFSETS: Final = 4
 """The number of offsets sampled at the end of a partition. The last ones may be transaction markers."""
 _MAX_KEY_BYTES: Final = 256
 
 
-class Listed(NamedTuple):
+class DeadLetterSummary(NamedTuple):
     """The fields of a dead letter that are shown in a list."""
 
     id: LetterId
-    origin: Origin | None
+    origin: SourceLocation | None
     key: bytes | None
     """The record key, or None if it is null or too long."""
     returns: int
@@ -57,7 +63,7 @@ class CauseCount:
     Times are record timestamps in milliseconds since the epoch, or None if the records have none.
     """
 
-    cause: Cause
+    cause: FailureCause
     writer: str | None
     count: int
     sent_back: int
@@ -65,14 +71,14 @@ class CauseCount:
     """The number of dead letters that had been sent back and failed again."""
     first_ms: int | None
     last_ms: int | None
-    newest: tuple[Listed, ...]
+    newest: tuple[DeadLetterSummary, ...]
     """The most recent dead letters, newest first."""
     sent_to: Mapping[str, int] = field(default_factory=dict)
     """The number of dead letters sent to each topic, as far as the journal recorded it."""
 
 
 @frozen
-class Causes:
+class CauseReport:
     """The dead letters of one topic counted by cause, with the most frequent cause first."""
 
     topic: str
@@ -97,24 +103,26 @@ class _CauseAccumulator:
 
     writer: str | None
     letters: list[LetterId] = field(default_factory=list)
-    newest: deque[Listed] = field(default_factory=lambda: deque(maxlen=LISTED))
+    newest: deque[DeadLetterSummary] = field(default_factory=lambda: deque(maxlen=MAX_LISTED_LETTERS))
     came_back: int = 0
     first_ms: int | None = None
     last_ms: int | None = None
 
-    def add(self, letter: Letter) -> None:
+    def add(self, letter: DeadLetter) -> None:
         """Add a dead letter to the totals and to the list of recent ones."""
         record, letter_id = letter.record, letter.id
         returns = times_sent_back(record.headers)
         self.letters.append(letter_id)
         self.came_back += bool(returns)
         key = record.key if len(record.key or b"") <= _MAX_KEY_BYTES else None
-        self.newest.append(Listed(letter_id, letter.origin, key, returns, origin_headers(record.headers)))
-        if (timestamp := known_time(record.timestamp)) is not None:
+        self.newest.append(
+            DeadLetterSummary(letter_id, letter.origin, key, returns, origin_headers(record.headers))
+        )
+        if (timestamp := valid_timestamp(record.timestamp)) is not None:
             self.first_ms = timestamp if self.first_ms is None else min(timestamp, self.first_ms)
             self.last_ms = max(timestamp, self.last_ms or 0)
 
-    def summarize(self, cause: Cause, sent: Sent) -> CauseCount:
+    def summarize(self, cause: FailureCause, sent: JournalState) -> CauseCount:
         """Return the totals as a `CauseCount`, including how many of the dead letters were sent back."""
         sent_back = len(sent.letters.intersection(self.letters)) if sent.letters else 0
         sent_to = {
@@ -142,14 +150,14 @@ class CauseCounter:
         """Discard all counts and read positions, and remember the topic ID."""
         self._topic_id = topic_id
         self._read: dict[int, range] = {}
-        self._accumulators: dict[Cause, _CauseAccumulator] = {}
+        self._accumulators: dict[FailureCause, _CauseAccumulator] = {}
         self._records = 0
         self._overflow_count = 0
         self._damage: dict[int, str] = {}
 
     async def step(
-        self, brokers: Brokers, state_folder: Path, cluster_id: str | None, *, within_s: float = inf
-    ) -> Causes:
+        self, brokers: TopicAccess, state_folder: Path, cluster_id: str | None, *, within_s: float = inf
+    ) -> CauseReport:
         """Read more of the topic for about `within_s` seconds and return the counts so far.
 
         Raises AdapterError if the topic cannot be read.
@@ -167,11 +175,13 @@ class CauseCounter:
         if sent.last is not None:
             # Until the target responds, the batch counts as not sent.
             with contextlib.suppress(AdapterError):
-                sent.resolve_pending(is_stored=await ending_of(brokers, sent.last) is Ending.COMMITTED)
+                sent.resolve_pending(
+                    is_stored=await check_batch_outcome(brokers, sent.last) is BatchOutcome.COMMITTED
+                )
         causes = [counted.summarize(cause, sent) for cause, counted in self._accumulators.items()]
         causes.sort(key=lambda entry: (-entry.count, entry.cause.id))
         faults = (*log.error_messages(), *self._limit_warnings())
-        return Causes(
+        return CauseReport(
             self.topic, tuple(causes), len(spans), self._records, unread, faults, sent.letters, sent.by_target
         )
 
@@ -184,31 +194,31 @@ class CauseCounter:
         """Count unread records up to `ends` or the time limit, and return the number of offsets left for the
         next step.
         """
-        if self._records >= MOST_LETTERS:
+        if self._records >= MAX_COUNTED_LETTERS:
             return 0
         deadline, reached_end = inf, True
         async for record in log.records(
             {partition: range(self._read[partition].stop, end) for partition, end in ends.items()}
         ):
-            self._count_letter(letter_of(record))
+            self._count_letter(parse_dead_letter(record))
             self._read[record.partition] = range(self._read[record.partition].start, record.offset + 1)
             # The time limit starts at the first record, because the first fetches for many partitions may exceed
             # it.
             deadline = min(deadline, time.monotonic() + within_s)
-            if self._records >= MOST_LETTERS or time.monotonic() > deadline:
+            if self._records >= MAX_COUNTED_LETTERS or time.monotonic() > deadline:
                 reached_end = False
                 break
         # A damaged batch is encountered only once, but its dead letters stay missing from the counts.
         self._damage = log.damage = self._damage | log.damage
-        if reached_end or self._records >= MOST_LETTERS:
+        if reached_end or self._records >= MAX_COUNTED_LETTERS:
             return 0
         return sum(end - self._read[partition].stop for partition, end in ends.items())
 
-    def _count_letter(self, letter: Letter) -> None:
+    def _count_letter(self, letter: DeadLetter) -> None:
         """Count a dead letter under its cause, or as overflow if there are too many causes."""
         self._records += 1
         if letter.cause not in self._accumulators:
-            if len(self._accumulators) >= MOST_CAUSES:
+            if len(self._accumulators) >= MAX_CAUSES:
                 self._overflow_count += 1
                 return
             self._accumulators[letter.cause] = _CauseAccumulator(letter.writer)
@@ -217,20 +227,20 @@ class CauseCounter:
     def _limit_warnings(self) -> list[str]:
         """Return a message for each counting limit that was reached."""
         messages = []
-        if self._records >= MOST_LETTERS:
-            messages.append(f"Only the oldest {MOST_LETTERS:,} records were counted.")
+        if self._records >= MAX_COUNTED_LETTERS:
+            messages.append(f"Only the oldest {MAX_COUNTED_LETTERS:,} records were counted.")
         if self._overflow_count:
             messages.append(
-                f"The list is limited to {MOST_CAUSES:,} causes. Records with other causes: {self._overflow_count:,}."
+                f"The list is limited to {MAX_CAUSES:,} causes. Records with other causes: {self._overflow_count:,}."
             )
         return messages
 
 
-async def writer_of(brokers: Brokers, topic: str) -> str | None:
+async def detect_dead_letter_writer(brokers: TopicAccess, topic: str) -> str | None:
     """Return the framework that wrote the topic's newest dead letter, or None if its last records are not dead
     letters.
 
     Raises AdapterError if the topic cannot be read.
     """
-    letters = map(letter_of, await (await TopicLog.open(brokers, topic)).newest(_SAMPLE_OFFSETS))
+    letters = map(parse_dead_letter, await (await TopicLog.open(brokers, topic)).newest(_SAMPLE_OFFSETS))
     return next((letter.writer for letter in letters if letter.writer is not None), None)

@@ -12,7 +12,7 @@ from ktui.frozen import frozen
 
 @method_aliases(owns="is_failure_header")
 @frozen(eq=False)
-class Convention:
+class HeaderConvention:
     """The names of the headers that one framework adds to dead letters.
 
     Where several names are listed, the first one present in a record is used. An empty name means that the
@@ -70,13 +70,15 @@ def _origin_header_names(prefix: str) -> tuple[str, str, str]:
     return f"{prefix}topic", f"{prefix}partition", f"{prefix}offset"
 
 
-def _spring_convention(writer: str, prefix: str, *prefixes: str, reuses_origin: bool = False) -> Convention:
+def _spring_convention(
+    writer: str, prefix: str, *prefixes: str, reuses_origin: bool = False
+) -> HeaderConvention:
     """Build the header convention for a Spring framework.
 
     The exception itself is nearly always Spring's wrapper, so the header with its cause takes priority.
     """
     failed, key_failed = f"{prefix}exception-", f"{prefix}key-exception-"
-    return Convention(
+    return HeaderConvention(
         writer,
         f"{prefix}original-topic",
         _origin_header_names(f"{prefix}original-"),
@@ -115,7 +117,7 @@ def _has_partition_as_key(letter: Record) -> bool:
 
 
 CONVENTIONS: Final = (
-    Convention(
+    HeaderConvention(
         "Kafka Connect",
         "__connect.errors.topic",
         _origin_header_names("__connect.errors."),
@@ -130,7 +132,7 @@ CONVENTIONS: Final = (
     _spring_convention("Spring Kafka", "kafka_dlt-", "kafka_dlt-", "retry_topic-"),
     _spring_convention("Spring Kafka", "kafka_", "kafka_dlt-", "retry_topic-", reuses_origin=True),
     _spring_convention("Spring Cloud Stream", "x-"),
-    Convention(
+    HeaderConvention(
         "Quarkus",
         "dead-letter-topic",
         _origin_header_names("dead-letter-"),
@@ -141,7 +143,7 @@ CONVENTIONS: Final = (
         is_partial=_lacks_undeserializable_part,
         root_cause=("dead-letter-cause-class-name", "dead-letter-cause"),
     ),
-    Convention(
+    HeaderConvention(
         "Kafka Streams",
         "__streams.errors.topic",
         _origin_header_names("__streams.errors."),
@@ -152,7 +154,7 @@ CONVENTIONS: Final = (
         keeps_headers=False,
         is_partial=_is_empty,
     ),
-    Convention(
+    HeaderConvention(
         "a share group",
         "__dlq.errors.topic",
         _origin_header_names("__dlq.errors."),
@@ -163,28 +165,28 @@ CONVENTIONS: Final = (
         is_partial=_is_empty,
     ),
     # Tools that copy records also write `source_topic`.
-    Convention(
+    HeaderConvention(
         "Karafka",
         "source_attempts",
         _origin_header_names("source_"),
         group="source_consumer_group",
         others=("source_trace_id",),
     ),
-    Convention(
+    HeaderConvention(
         "Karafka",
         "original_attempts",
         _origin_header_names("original_"),
         group="original_consumer_group",
         is_partial=_has_partition_as_key,
     ),
-    Convention(
+    HeaderConvention(
         "Watermill",
         "reason_poisoned",
         ("topic_poisoned", "", ""),
         message=("reason_poisoned",),
         others=("handler_poisoned", "subscriber_poisoned"),
     ),
-    Convention(
+    HeaderConvention(
         "MassTransit",
         "MT-Fault-Message",
         ("", "", ""),
@@ -195,4 +197,4 @@ CONVENTIONS: Final = (
         others=("MT-Reason",),
     ),
 )
-BY_SIGN: Final = {convention.sign: convention for convention in CONVENTIONS}
+CONVENTIONS_BY_MARKER: Final = {convention.sign: convention for convention in CONVENTIONS}

@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from collections import Counter
 
-from ktui.adapters.dead_letters.letter import Letter, own_headers
+from ktui.adapters.dead_letters.letter import DeadLetter, application_headers
 from ktui.adapters.records.record import Record
 
 
-def differing_parts(letter: Letter, original: Record) -> tuple[str, ...]:
+def differing_parts(letter: DeadLetter, original: Record) -> tuple[str, ...]:
     """Return which of "key", "value" and "headers" differ, ignoring failure headers and header order."""
     record = letter.record
     differs = {
         "key": record.key != original.key,
         "value": record.value != original.value,
         "headers": letter.keeps_headers
-        and Counter(own_headers(record.headers)) != Counter(own_headers(original.headers)),
+        and Counter(application_headers(record.headers)) != Counter(application_headers(original.headers)),
     }
     return tuple(part for part, is_different in differs.items() if is_different)

@@ -25,7 +25,7 @@ from typing import Any, Final, NamedTuple
 from ktui.adapters.client.reader import OffsetOutOfRangeError
 from ktui.adapters.common.errors import AuthorizationError, ConfigError
 from ktui.adapters.dead_letters.letter import LetterId
-from ktui.adapters.dead_letters.topic_log import Brokers, TopicLog
+from ktui.adapters.dead_letters.topic_log import TopicAccess, TopicLog
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -33,7 +33,7 @@ _DIRECTORY: Final = "sent-back"
 _NAME_LENGTH: Final = 100
 
 
-class Written(NamedTuple):
+class ProducedRecordLocation(NamedTuple):
     """The location and producer ID of one record of a transaction in the target topic."""
 
     topic: str
@@ -43,17 +43,17 @@ class Written(NamedTuple):
 
 
 @frozen
-class Batch:
+class JournalBatch:
     """A group of dead letters that are sent back together."""
 
     letters: tuple[LetterId, ...]
-    written: Written | None = None
+    written: ProducedRecordLocation | None = None
     """The location of one record of the batch, or None if it was sent without a transaction."""
     targets: tuple[str, ...] = ()
     """The target topic of each letter; empty if the journal did not record them."""
 
 
-class Ending(Enum):
+class BatchOutcome(Enum):
     """The outcome of a sent batch, as read from the target topic."""
 
     COMMITTED = "committed"
@@ -64,11 +64,11 @@ class Ending(Enum):
 
 @method_aliases(end_last="resolve_pending")
 @dataclass
-class Sent:
+class JournalState:
     """The contents of a topic's journal: the dead letters sent back, and any batch that is still pending."""
 
     letters: set[LetterId] = field(default_factory=set)
-    last: Batch | None = None
+    last: JournalBatch | None = None
     """The batch whose outcome the journal does not record."""
     by_target: dict[str | None, set[LetterId]] = field(default_factory=dict)
     """The sent dead letters by target topic. The key is None if the journal did not record the topic."""
@@ -88,12 +88,12 @@ def journal_path(state_folder: Path, cluster_id: str | None, topic: str, topic_i
     return state_folder / _DIRECTORY / f"{topic[:_NAME_LENGTH]}-{digest}.jsonl"
 
 
-def read_journal(path: Path) -> Sent:
+def read_journal(path: Path) -> JournalState:
     """Load a journal file, or return an empty state if it does not exist.
 
     Raises ConfigError if the file is unreadable or damaged, because it is then unknown what was sent.
     """
-    sent = Sent()
+    sent = JournalState()
     try:
         *lines, _incomplete = path.read_bytes().split(b"\n")
     except FileNotFoundError:
@@ -111,7 +111,7 @@ def read_journal(path: Path) -> Sent:
     return sent
 
 
-def _apply_entry(sent: Sent, entry: Mapping[str, Any]) -> None:
+def _apply_entry(sent: JournalState, entry: Mapping[str, Any]) -> None:
     """Update the journal state with one entry, which either begins a batch or records its outcome."""
     if "stored" in entry:
         sent.resolve_pending(is_stored=bool(entry["stored"]))
@@ -123,10 +123,12 @@ def _apply_entry(sent: Sent, entry: Mapping[str, Any]) -> None:
     if runs and (sum(count for _, count in runs) != len(letters) or min(count for _, count in runs) < 1):
         raise ValueError("the number of targets does not match the number of dead letters")
     targets = tuple(str(topic) for topic, count in runs for _ in range(count))
-    sent.last = Batch(letters, entry["written"] and Written(**entry["written"]), targets)
+    sent.last = JournalBatch(
+        letters, entry["written"] and ProducedRecordLocation(**entry["written"]), targets
+    )
 
 
-async def ending_of(brokers: Brokers, batch: Batch) -> Ending:
+async def check_batch_outcome(brokers: TopicAccess, batch: JournalBatch) -> BatchOutcome:
     """Read the target topic to determine a batch's outcome, as a read_committed consumer would see it.
 
     Raises AdapterError if the request fails.
@@ -134,21 +136,21 @@ async def ending_of(brokers: Brokers, batch: Batch) -> Ending:
     try:
         topic = batch.written and await brokers.topic(batch.written.topic)
     except AuthorizationError:
-        return Ending.UNTOLD
+        return BatchOutcome.UNTOLD
     if batch.written is None or topic is None or batch.written.partition >= len(topic.partitions):
-        return Ending.UNTOLD
+        return BatchOutcome.UNTOLD
     _, partition, offset, producer_id = batch.written
     try:
         fetched = await TopicLog(brokers, topic).reader.fetch(partition, offset, 1)
     except (AuthorizationError, OffsetOutOfRangeError):
-        return Ending.UNTOLD
+        return BatchOutcome.UNTOLD
     if fetched.header.last_stable <= offset:
-        return Ending.OPEN
+        return BatchOutcome.OPEN
     for first in fetched.batches[:1]:
         # Compaction removes aborted records, but also committed ones.
         if (first.base_offset, first.producer_id) == (offset, producer_id) and first.records:
-            return Ending.COMMITTED if first in fetched.visible else Ending.ABORTED
-    return Ending.UNTOLD
+            return BatchOutcome.COMMITTED if first in fetched.visible else BatchOutcome.ABORTED
+    return BatchOutcome.UNTOLD
 
 
 @method_aliases(renew="compact")
@@ -186,7 +188,7 @@ class Journal:
             targets = () if target is None else (target,) * len(letters)
             if letters:
                 entries += [
-                    _serialize_batch(Batch(tuple(sorted(letters)), targets=targets)),
+                    _serialize_batch(JournalBatch(tuple(sorted(letters)), targets=targets)),
                     {"stored": True},
                 ]
         if self.sent.last is not None:
@@ -200,7 +202,7 @@ class Journal:
         finally:
             os.close(directory)
 
-    def begin(self, batch: Batch) -> None:
+    def begin(self, batch: JournalBatch) -> None:
         """Record a batch as pending, before its outcome is known."""
         _write_entries(self._path, "a", _serialize_batch(batch))
         self.sent.last = batch
@@ -211,7 +213,7 @@ class Journal:
         _write_entries(self._path, "a", {"stored": is_stored})
 
 
-def _serialize_batch(batch: Batch) -> dict[str, object]:
+def _serialize_batch(batch: JournalBatch) -> dict[str, object]:
     """Convert a batch to its JSON journal entry."""
     return {
         "letters": batch.letters,

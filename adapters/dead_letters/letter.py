@@ -8,13 +8,13 @@ from functools import lru_cache
 from hashlib import sha256
 from typing import Final, NamedTuple
 
-from ktui.adapters.dead_letters.conventions import BY_SIGN, Convention
+from ktui.adapters.dead_letters.conventions import CONVENTIONS_BY_MARKER, HeaderConvention
 from ktui.adapters.dead_letters.names import is_named_after, is_retry_topic_of
 from ktui.adapters.records.record import Headers, Record
 
-SENT_BACK: Final = "ktui-sent-back"
+SENT_BACK_HEADER: Final = "ktui-sent-back"
 """The header that counts how often a record was sent back."""
-MOST_RETURNS: Final = 2
+MAX_SEND_BACKS: Final = 2
 """The number of send-backs after which a record that fails again is not sent back any more."""
 _ID_DIGITS: Final = 8
 _MAX_MESSAGE_LENGTH: Final = 300
@@ -35,7 +35,7 @@ has different records at the same offsets.
 """
 
 
-class Origin(NamedTuple):
+class SourceLocation(NamedTuple):
     """The topic, partition and offset of a record when it failed. A field is None if the headers omit it."""
 
     topic: str
@@ -43,7 +43,7 @@ class Origin(NamedTuple):
     offset: int | None
 
 
-class Cause(NamedTuple):
+class FailureCause(NamedTuple):
     """The source topic, exception and normalized message by which dead letters are grouped."""
 
     id: str
@@ -65,14 +65,14 @@ class Cause(NamedTuple):
         )
 
 
-class Letter(NamedTuple):
+class DeadLetter(NamedTuple):
     """A record from a dead-letter topic, with the cause and origin parsed from its headers."""
 
     record: Record
-    cause: Cause
-    convention: Convention | None = None
+    cause: FailureCause
+    convention: HeaderConvention | None = None
     """The header convention of the latest failure, or None if no header describes a failure."""
-    origin: Origin | None = None
+    origin: SourceLocation | None = None
     """The location of the first failure. A record may have passed through several dead-letter topics."""
 
     @property
@@ -111,7 +111,7 @@ class Letter(NamedTuple):
                 )
         return None
 
-    def with_origin_in(self, topic: str) -> Letter:
+    def with_origin_in(self, topic: str) -> DeadLetter:
         """Return the dead letter with the origin of its latest failure, if only that origin is in the given topic."""
         if self.origin is not None and self.origin.topic == topic:
             return self
@@ -161,24 +161,24 @@ class Letter(NamedTuple):
         return name and self.convention.group_prefix + name
 
 
-def letter_of(record: Record) -> Letter:
+def parse_dead_letter(record: Record) -> DeadLetter:
     """Parse a record's failure headers into a dead letter. A record without such headers gets an empty cause."""
     conventions = _detect_conventions(record.headers)
     if not conventions:
-        return Letter(record, _create_cause(None, None, None))
+        return DeadLetter(record, _create_cause(None, None, None))
     first, latest = conventions[0], conventions[-1]
     newest = _latest_failure_headers(latest, record)
     origin = _parse_origin(first, _first_failure_headers(first, record))
     message = _header_text(newest, latest.message)
-    exception, message = _header_text(newest, latest.exception), message and blanked(message)
+    exception, message = _header_text(newest, latest.exception), message and normalize_error_message(message)
     root_exception, root_message = _root_cause(latest, newest)
     if root_exception == exception and (root_message or "") in (message or ""):
         root_exception = root_message = None
     cause = _create_cause(origin and origin.topic, exception, message, root_exception, root_message)
-    return Letter(record, cause, latest, origin)
+    return DeadLetter(record, cause, latest, origin)
 
 
-def blanked(message: str) -> str:
+def normalize_error_message(message: str) -> str:
     """Return the first line of an error message with numbers and IDs replaced by `#`.
 
     For example, `No customer c42 for order 1562` becomes `No customer # for order #`.
@@ -188,7 +188,7 @@ def blanked(message: str) -> str:
     return _NUMBERS.sub("#", without_ids)[:_MAX_MESSAGE_LENGTH]
 
 
-def known_time(timestamp: int) -> int | None:
+def valid_timestamp(timestamp: int) -> int | None:
     """Return the timestamp, or None if it is missing or too large, as when a producer wrote microseconds or
     nanoseconds.
     """
@@ -197,32 +197,37 @@ def known_time(timestamp: int) -> int | None:
 
 def times_sent_back(headers: Headers) -> int:
     """Return how many times a record has been sent back, according to its headers."""
-    return max((_parse_decimal(value) or 0 for name, value in headers if name == SENT_BACK), default=0)
+    return max((_parse_decimal(value) or 0 for name, value in headers if name == SENT_BACK_HEADER), default=0)
 
 
-def own_headers(headers: Headers) -> Headers:
+def application_headers(headers: Headers) -> Headers:
     """Return the application's own headers in order, without failure headers and the send-back counter."""
     conventions = set(_detect_conventions(headers))
     return tuple(
         (name, value)
         for name, value in headers
-        if name != SENT_BACK and not any(convention.is_failure_header(name) for convention in conventions)
+        if name != SENT_BACK_HEADER
+        and not any(convention.is_failure_header(name) for convention in conventions)
     )
 
 
-def _detect_conventions(headers: Headers) -> list[Convention]:
+def _detect_conventions(headers: Headers) -> list[HeaderConvention]:
     """Return the conventions whose marker headers are present, in the order of the failures."""
-    return [BY_SIGN[name] for name, _ in headers if name in BY_SIGN]
+    return [CONVENTIONS_BY_MARKER[name] for name, _ in headers if name in CONVENTIONS_BY_MARKER]
 
 
-def _first_and_latest_failure(record: Record) -> Iterator[tuple[Convention, Mapping[str, bytes | None]]]:
+def _first_and_latest_failure(
+    record: Record,
+) -> Iterator[tuple[HeaderConvention, Mapping[str, bytes | None]]]:
     """Yield the convention and the headers of the first failure, then those of the latest."""
     if conventions := _detect_conventions(record.headers):
         yield conventions[0], _first_failure_headers(conventions[0], record)
         yield conventions[-1], _latest_failure_headers(conventions[-1], record)
 
 
-def _root_cause(convention: Convention, headers: Mapping[str, bytes | None]) -> tuple[str | None, str | None]:
+def _root_cause(
+    convention: HeaderConvention, headers: Mapping[str, bytes | None]
+) -> tuple[str | None, str | None]:
     """Return the class and normalized message of the innermost exception."""
     exception, message = (_header_text(headers, (name,)) for name in convention.root_cause)
     trace = next((value for name in convention.trace if (value := headers.get(name))), b"")
@@ -239,30 +244,30 @@ def _root_cause(convention: Convention, headers: Mapping[str, bytes | None]) -> 
 @lru_cache(maxsize=1_024)
 def _normalize_root_message(message: str) -> str:
     """Replace quoted input, numbers and IDs in a root cause's message with `#`."""
-    return blanked(_QUOTED_INPUT.sub("#", message))
+    return normalize_error_message(_QUOTED_INPUT.sub("#", message))
 
 
-def _first_failure_headers(convention: Convention, record: Record) -> Mapping[str, bytes | None]:
+def _first_failure_headers(convention: HeaderConvention, record: Record) -> Mapping[str, bytes | None]:
     """Return each header's value from the first failure."""
     return dict(record.headers if convention.is_newest_first else reversed(record.headers))
 
 
-def _latest_failure_headers(convention: Convention, record: Record) -> Mapping[str, bytes | None]:
+def _latest_failure_headers(convention: HeaderConvention, record: Record) -> Mapping[str, bytes | None]:
     """Return each header's value from the latest failure."""
     return dict(reversed(record.headers) if convention.is_newest_first else record.headers)
 
 
-def _parse_origin(convention: Convention, headers: Mapping[str, bytes | None]) -> Origin | None:
+def _parse_origin(convention: HeaderConvention, headers: Mapping[str, bytes | None]) -> SourceLocation | None:
     """Return the source location named in the failure headers, or None if they name no topic."""
     topic, partition, offset = convention.origin
     name = _header_text(headers, (topic,))
     if name is None:
         return None
     if convention.has_binary_numbers:
-        return Origin(
+        return SourceLocation(
             name, _parse_big_endian(headers.get(partition), 4), _parse_big_endian(headers.get(offset), 8)
         )
-    return Origin(name, _parse_decimal(headers.get(partition)), _parse_decimal(headers.get(offset)))
+    return SourceLocation(name, _parse_decimal(headers.get(partition)), _parse_decimal(headers.get(offset)))
 
 
 def _header_text(headers: Mapping[str, bytes | None], names: Iterable[str]) -> str | None:
@@ -295,9 +300,9 @@ def _create_cause(
     message: str | None,
     root_exception: str | None = None,
     root_message: str | None = None,
-) -> Cause:
+) -> FailureCause:
     """Create a failure cause whose ID is a hash of its fields."""
     # Scripts store cause IDs, so a cause without a root exception must keep the ID that it always had.
     root = () if root_exception is None else (root_exception, root_message)
     digest = sha256("\0".join(part or "" for part in (topic, exception, message, *root)).encode())
-    return Cause(digest.hexdigest()[:_ID_DIGITS], topic, exception, message, *root)
+    return FailureCause(digest.hexdigest()[:_ID_DIGITS], topic, exception, message, *root)

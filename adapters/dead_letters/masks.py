@@ -18,11 +18,11 @@ _RAW_DATA_HEADERS: Final = frozenset(
 
 
 def origin_headers(headers: Headers) -> Headers:
-    """Return the headers that `LetterMasks` needs to find the masks of a record."""
+    """Return the headers that `DeadLetterMasks` needs to find the masks of a record."""
     return tuple(header for header in headers if header[0] in _SOURCE_TOPIC_HEADERS)
 
 
-class LetterMasks(Masks):
+class DeadLetterMasks(Masks):
     """Masks that also apply the source topic's rules to any record whose headers identify it as a dead letter."""
 
     def rules_for(

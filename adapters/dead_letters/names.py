@@ -10,7 +10,7 @@ _RETRY_SUFFIX: Final = re.compile(r"[._-]retry(?:[._-]?\d+)?", re.IGNORECASE)
 _POSSIBLE_DEAD_LETTER_NAME: Final = re.compile(r"dlq|dlt|dead|error|poison|parking|failed", re.IGNORECASE)
 
 
-def is_named_so(topic: str) -> bool:
+def has_dead_letter_name(topic: str) -> bool:
     """Return whether the name clearly denotes a dead-letter topic, as `orders-dlt` and `dlq.billing` do."""
     return _DEAD_LETTER_NAME.search(topic) is not None
 
@@ -25,7 +25,7 @@ def is_retry_topic_of(topic: str, source: str) -> bool:
     return topic.startswith(source) and _RETRY_SUFFIX.fullmatch(topic.removeprefix(source)) is not None
 
 
-def is_worth_a_look(topic: str) -> bool:
+def may_be_dead_letter_topic(topic: str) -> bool:
     """Return whether the name suggests a dead-letter topic. A topic such as `orders_error` may also be an
     ordinary one.
     """

@@ -7,15 +7,15 @@ from typing import Final
 
 from ktui.adapters.client.reader import ReadableRange
 from ktui.adapters.common.errors import AuthorizationError
-from ktui.adapters.dead_letters.letter import Letter, known_time
-from ktui.adapters.dead_letters.topic_log import SMALL_BLOCK, Brokers, TopicLog
+from ktui.adapters.dead_letters.letter import DeadLetter, valid_timestamp
+from ktui.adapters.dead_letters.topic_log import SMALL_BLOCK_BYTES, TopicAccess, TopicLog
 from ktui.adapters.records.reading.record_stream import END_OF_LOG
 from ktui.adapters.records.record import Record
 from ktui.aliases import method_aliases
 
-NOT_NAMED: Final = "no header identifies the original record"
-GONE: Final = "the original record is no longer in its topic"
-NEWER: Final = (
+ORIGINAL_NOT_IDENTIFIED: Final = "no header identifies the original record"
+ORIGINAL_GONE: Final = "the original record is no longer in its topic"
+ORIGINAL_IS_NEWER: Final = (
     "the record at the source offset is newer than the dead letter (the topic may have been recreated)"
 )
 _CLOCK_SKEW_MS: Final = 2_000
@@ -25,13 +25,13 @@ _MAX_CACHE_BYTES: Final = 32 << 20
 
 
 @method_aliases(of="fetch")
-class Originals:
+class OriginalFetcher:
     """A fetcher of original records for one pass over a topic's dead letters.
 
     Originals are often close together, so the last block fetched from each partition is cached.
     """
 
-    def __init__(self, brokers: Brokers) -> None:
+    def __init__(self, brokers: TopicAccess) -> None:
         self._brokers = brokers
         self._logs: dict[str, tuple[TopicLog, int] | str] = {}
         self._blocks: dict[tuple[str, int], tuple[range, Mapping[int, Record], str]] = {}
@@ -39,23 +39,23 @@ class Originals:
         self._retained: dict[str, dict[int, range]] = {}
         """The offsets that each partition has, for topics in which an original was missing."""
 
-    async def fetch(self, letter: Letter) -> Record | str:
+    async def fetch(self, letter: DeadLetter) -> Record | str:
         """Return the dead letter's original record, or a message that explains why it is unavailable.
 
         Raises AdapterError if the failure may be temporary.
         """
         if letter.origin is None:
-            return NOT_NAMED
+            return ORIGINAL_NOT_IDENTIFIED
         topic, partition, offset = letter.origin
         if partition is None or offset is None:
-            return NOT_NAMED
+            return ORIGINAL_NOT_IDENTIFIED
         try:
             found = await self._fetch_at(topic, partition, offset)
         except AuthorizationError as error:
             found = self._logs[topic] = f"you are not authorized to read the original record ({error})"
         if isinstance(found, Record) and _is_newer_than_letter(found, letter.record):
             # Identical bytes show that only the producer's clock is ahead.
-            return found if has_same_bytes(letter, found) else NEWER
+            return found if has_same_bytes(letter, found) else ORIGINAL_IS_NEWER
         return found
 
     async def _fetch_at(self, topic: str, partition: int, offset: int) -> Record | str:
@@ -63,7 +63,7 @@ class Originals:
         if topic not in self._logs:
             description = await self._brokers.topic(topic)
             self._logs[topic] = (
-                GONE
+                ORIGINAL_GONE
                 if description is None
                 else (TopicLog(self._brokers, description), len(description.partitions))
             )
@@ -73,13 +73,15 @@ class Originals:
         log, partitions = cached
         retained = self._retained.get(topic, {}).get(partition)
         if partition >= partitions or (retained is not None and offset not in retained):
-            return GONE
-        offsets, records, reason = self._blocks.get((topic, partition), (range(0), {}, GONE))
+            return ORIGINAL_GONE
+        offsets, records, reason = self._blocks.get((topic, partition), (range(0), {}, ORIGINAL_GONE))
         if offset not in offsets:
-            block = await log.read_block(partition, range(offset, END_OF_LOG), SMALL_BLOCK)
+            block = await log.read_block(partition, range(offset, END_OF_LOG), SMALL_BLOCK_BYTES)
             records = {record.offset: record for record in block.records}
             reason = (
-                GONE if block.damage is None else f"the original record could not be read ({block.damage})"
+                ORIGINAL_GONE
+                if block.damage is None
+                else f"the original record could not be read ({block.damage})"
             )
             if len(self._blocks) >= _MAX_BLOCKS or sum(self._bytes.values()) > _MAX_CACHE_BYTES:
                 self._blocks.clear()
@@ -103,10 +105,10 @@ async def _retained_offsets(log: TopicLog) -> dict[int, range]:
 
 def _is_newer_than_letter(original: Record, letter: Record) -> bool:
     """Return whether the supposed original is newer than the dead letter by more than the allowed clock skew."""
-    return 0 <= letter.timestamp < (known_time(original.timestamp) or 0) - _CLOCK_SKEW_MS
+    return 0 <= letter.timestamp < (valid_timestamp(original.timestamp) or 0) - _CLOCK_SKEW_MS
 
 
-def has_same_bytes(letter: Letter, original: Record) -> bool:
+def has_same_bytes(letter: DeadLetter, original: Record) -> bool:
     """Return whether the dead letter has exactly the key and value of its original.
 
     Spring serializes the deserialized record again, so they may differ.

@@ -9,17 +9,17 @@ from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple, Protocol, Self
 
 from ktui.adapters.client.client import KafkaClient
-from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
 from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, ReadableRange
 from ktui.adapters.client.retries import RetryPolicy
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError
-from ktui.adapters.common.steps import StepPace
-from ktui.adapters.records.reading.partition_cursor import named
+from ktui.adapters.common.steps import StepTimer
+from ktui.adapters.records.reading.partition_cursor import format_partitions
 from ktui.adapters.records.reading.record_stream import DECODED_BYTES, RecordStream
 from ktui.adapters.records.record import Record
 
-SMALL_BLOCK: Final = 1 << 16
+SMALL_BLOCK_BYTES: Final = 1 << 16
 """The default fetch size. A broker always returns the first batch in full, however large it is."""
 _LARGE_BLOCK_BYTES: Final = 1 << 20
 _TOTAL_FETCH_BYTES: Final = 16 << 20
@@ -35,7 +35,7 @@ _MAX_SAMPLED_PARTITIONS: Final = 16
 """The maximum number of partitions whose newest records are sampled."""
 
 
-class Brokers(Protocol):
+class TopicAccess(Protocol):
     """The part of the admin client interface that is needed to describe and read topics."""
 
     @property
@@ -44,7 +44,7 @@ class Brokers(Protocol):
     async def topic(self, name: str) -> TopicDescription | None: ...
 
 
-class Block(NamedTuple):
+class RecordBlock(NamedTuple):
     """The records decoded from one fetch response."""
 
     records: Sequence[Record]
@@ -60,7 +60,7 @@ class TopicLog:
     Its methods raise AdapterError on failure.
     """
 
-    def __init__(self, brokers: Brokers, topic: TopicDescription) -> None:
+    def __init__(self, brokers: TopicAccess, topic: TopicDescription) -> None:
         self.name = topic.name
         self.id = topic.id
         self.faults: dict[int, str] = {}
@@ -74,7 +74,7 @@ class TopicLog:
         )
 
     @classmethod
-    async def open(cls, brokers: Brokers, name: str) -> Self:
+    async def open(cls, brokers: TopicAccess, name: str) -> Self:
         """Look up a topic by name and return a reader for it. Raises RequestError if it does not exist."""
         return cls(brokers, await _require_topic(brokers, name))
 
@@ -98,7 +98,7 @@ class TopicLog:
         }
         return {partition: result.offsets for partition, result in readable.items()}
 
-    async def read_block(self, partition: int, offsets: range, size: int = SMALL_BLOCK) -> Block:
+    async def read_block(self, partition: int, offsets: range, size: int = SMALL_BLOCK_BYTES) -> RecordBlock:
         """Fetch the first block of records in a partition's offset range."""
         stream = RecordStream(
             self.reader, partition, offsets, fetch_bytes=size, decoded_bytes=_BLOCK_DECODED_BYTES
@@ -106,10 +106,10 @@ class TopicLog:
         try:
             records = await stream.read()
         except OffsetOutOfRangeError:
-            return Block((), offsets.start)
+            return RecordBlock((), offsets.start)
         if stream.is_held_back and stream.position == offsets.start:
-            return Block((), offsets.start, _STILL_OPEN)
-        return Block(records, stream.position, next(iter(stream.damage.values()), None))
+            return RecordBlock((), offsets.start, _STILL_OPEN)
+        return RecordBlock(records, stream.position, next(iter(stream.damage.values()), None))
 
     async def newest(self, each: int) -> list[Record]:
         """Return the records in the last `each` offsets of a sample of partitions, newest first."""
@@ -123,7 +123,7 @@ class TopicLog:
 
         A partition that cannot be read to the end is recorded in `faults`.
         """
-        size = max(SMALL_BLOCK, min(_LARGE_BLOCK_BYTES, _TOTAL_FETCH_BYTES // max(1, len(spans))))
+        size = max(SMALL_BLOCK_BYTES, min(_LARGE_BLOCK_BYTES, _TOTAL_FETCH_BYTES // max(1, len(spans))))
         share = max(_MIN_DECODED_BYTES, min(DECODED_BYTES, _TOTAL_DECODED_BYTES // max(1, len(spans))))
         streams = {
             partition: RecordStream(self.reader, partition, span, fetch_bytes=size, decoded_bytes=share)
@@ -142,7 +142,7 @@ class TopicLog:
 
         for partition in spans:
             await push_next_record(partition)
-        pace = StepPace()
+        pace = StepTimer()
         while heads:
             _, partition = heapq.heappop(heads)
             yield waiting[partition].popleft()
@@ -188,13 +188,13 @@ class TopicLog:
         if self.held_back:
             count = sum(map(len, self.held_back.values()))
             yield (
-                f"{named(sorted(self.held_back))} of {self.name} could not be read to the end: an open "
+                f"{format_partitions(sorted(self.held_back))} of {self.name} could not be read to the end: an open "
                 f"transaction holds back {count:,} offset{'s' if count > 1 else ''}. Try again after the "
                 "transaction ends."
             )
 
 
-async def _require_topic(brokers: Brokers, name: str) -> TopicDescription:
+async def _require_topic(brokers: TopicAccess, name: str) -> TopicDescription:
     """Return the topic's description. Raises RequestError if the topic does not exist."""
     topic = await brokers.topic(name)
     if topic is None:
@@ -205,7 +205,7 @@ async def _require_topic(brokers: Brokers, name: str) -> TopicDescription:
 def _unknown_topic_error(message: str) -> RequestError:
     """Create a non-retriable UNKNOWN_TOPIC_OR_PARTITION error with the given message."""
     error = RequestError(
-        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, name_of(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION), message
+        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, error_code_name(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION), message
     )
     error.is_retriable = False
     return error

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from ktui.adapters.groups.model import EMPTY_STATES, MOVING_STATES, GroupDetail, GroupListed
-from ktui.adapters.groups.reading import GroupTold
+from ktui.adapters.groups.model import EMPTY_STATES, REBALANCING_STATES, GroupDetail, GroupListing
+from ktui.adapters.groups.reading import GroupReport
 
 
-class Attendance(NamedTuple):
+class MembershipTimes(NamedTuple):
     """The times since which a group has been stable and at which it last had members.
 
     Both are fields of `GroupDetail`, in seconds since the epoch.
@@ -18,9 +18,9 @@ class Attendance(NamedTuple):
     manned_at: float | None
 
 
-def attendance(
-    told: GroupTold, listed: GroupListed | None, before: GroupDetail | None, now: float
-) -> Attendance:
+def membership_times(
+    told: GroupReport, listed: GroupListing | None, before: GroupDetail | None, now: float
+) -> MembershipTimes:
     """Return since when the group's membership has been stable, and when it last had members.
 
     `told` is the coordinator's latest report, and `before` is the result of the previous poll.
@@ -33,25 +33,25 @@ def attendance(
     )
     if not is_live:
         is_confirmed = before is not None and not _was_membership_assumed(before, listed)
-        return Attendance(None, before.manned_at if before is not None and is_confirmed else None)
+        return MembershipTimes(None, before.manned_at if before is not None and is_confirmed else None)
     state = description.state if description is not None else listed and listed.state
-    if state in MOVING_STATES:
-        return Attendance(None, now)
+    if state in REBALANCING_STATES:
+        return MembershipTimes(None, now)
     since = None if before is None or _has_membership_changed(told, before) else before.steady_since
-    return Attendance(now if since is None else since, now)
+    return MembershipTimes(now if since is None else since, now)
 
 
-def assigned_topics(told: GroupTold, before: GroupDetail | None) -> tuple[str, ...] | None:
+def assigned_topics(told: GroupReport, before: GroupDetail | None) -> tuple[str, ...] | None:
     """Return the topics of the newest complete assignment, or None if none was seen."""
     description = told.seen
-    members = () if description is None or description.state in MOVING_STATES else description.members
+    members = () if description is None or description.state in REBALANCING_STATES else description.members
     if any(member.assigned is None for member in members):
         return None
     topics = tuple(sorted({topic for member in members for topic in member.assigned or ()}))
     return topics or (None if before is None else before.assigned_topics)
 
 
-def _was_membership_assumed(before: GroupDetail, listed: GroupListed | None) -> bool:
+def _was_membership_assumed(before: GroupDetail, listed: GroupListing | None) -> bool:
     """Return whether the previous poll only assumed that the group had members.
 
     Brokers before 2.6 list no states, so a group that was not described is assumed to have members.
@@ -60,7 +60,7 @@ def _was_membership_assumed(before: GroupDetail, listed: GroupListed | None) -> 
     return has_no_state and before.seen is None and before.manned_at == before.read_at
 
 
-def _has_membership_changed(report: GroupTold, before: GroupDetail) -> bool:
+def _has_membership_changed(report: GroupReport, before: GroupDetail) -> bool:
     """Return whether members joined or left since the previous poll, or False if either poll did not read them."""
     if report.seen is None or before.seen is None:
         return False

@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.partitions import Column, column
-from ktui.adapters.groups.model import GroupListed
+from ktui.adapters.groups.model import GroupListing
 from ktui.adapters.groups.past.partition_of import OFFSETS, partition_of
 
-FAULT: Final = ("some groups", OFFSETS)
+OFFLINE_FAILURE_KEY: Final = ("some groups", OFFSETS)
 """The `what` and `where` of the read failure that reports offline partitions."""
 
 
@@ -33,17 +33,17 @@ class Availability:
         """Return whether the partition that stores the group is known to have no leader."""
         return bool(self.offline) and partition_of(group, self._count) in self.offline
 
-    def may_be_offline(self, group: GroupListed) -> bool:
+    def may_be_offline(self, group: GroupListing) -> bool:
         """Return whether the group's partition of `__consumer_offsets` may have no leader.
 
         If that topic cannot be described, a group whose coordinator is missing counts as offline.
         """
         return self.is_offline(group.name) if self._count else group.coordinator in self._missing
 
-    def fault(self, now: float) -> Fault | None:
+    def fault(self, now: float) -> ReadFailure | None:
         """Return why the list of groups is incomplete, or None if every partition has a leader."""
         count = len(self.offline)
         if not count:
             return None
         reason = f"no leader for {count} of {self._count} partitions, so the groups stored there are unknown"
-        return Fault(*FAULT, reason, now)
+        return ReadFailure(*OFFLINE_FAILURE_KEY, reason, now)

@@ -13,36 +13,43 @@ from itertools import chain, islice
 from typing import Final, NamedTuple, TypeVar
 
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.cluster.model import Fault
-from ktui.adapters.common.garbage import kept
-from ktui.adapters.common.steps import StepPace, Steps, at_once, in_full_steps, in_steps, portions
-from ktui.adapters.groups.attendance import assigned_topics, attendance
-from ktui.adapters.groups.availability import FAULT, Availability
-from ktui.adapters.groups.ends import in_both
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.garbage import freeze_allocations
+from ktui.adapters.common.steps import (
+    Steps,
+    StepTimer,
+    coalesce_steps,
+    run_steps,
+    run_steps_sync,
+    step_chunks,
+)
+from ktui.adapters.groups.attendance import assigned_topics, membership_times
+from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
+from ktui.adapters.groups.ends import common_partitions
 from ktui.adapters.groups.group_lists import GroupLists
-from ktui.adapters.groups.group_parts import parts_of
-from ktui.adapters.groups.judgement import has_stopped_unseen, is_far_behind, is_quiet
-from ktui.adapters.groups.lag import Sample, Series
+from ktui.adapters.groups.group_parts import build_group_partitions
+from ktui.adapters.groups.judgement import appears_healthy, is_far_behind, stopped_before_monitoring
+from ktui.adapters.groups.lag import LagSeries, Sample
 from ktui.adapters.groups.model import (
     GroupDetail,
-    GroupListed,
-    GroupPart,
+    GroupListing,
+    GroupPartition,
     LastActive,
     PartitionOffset,
-    TopicReaders,
-    continued,
+    TopicConsumers,
+    append_lag_sample,
 )
-from ktui.adapters.groups.past.habits import Habits
-from ktui.adapters.groups.ranges import Ranges, keep_only
-from ktui.adapters.groups.reading import GroupTold
+from ktui.adapters.groups.past.habits import GroupCommitPatterns
+from ktui.adapters.groups.ranges import OffsetRangeCache, keep_only
+from ktui.adapters.groups.reading import GroupReport
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
-from ktui.adapters.groups.unread import Found
-from ktui.adapters.groups.view import GroupsView
+from ktui.adapters.groups.unread import FirstRecords
+from ktui.adapters.groups.view import GroupsSnapshot
 from ktui.aliases import method_aliases
 
 T = TypeVar("T")
 
-MOST_PARTS: Final = 100_000
+MAX_CACHED_PARTITIONS: Final = 100_000
 """The maximum total number of partitions cached for groups that are not visible.
 
 The least recently updated groups are evicted first.
@@ -63,7 +70,7 @@ _SUSPEND_THRESHOLD_S: Final = 5.0
 class _TimedReport(NamedTuple):
     """A coordinator's report on a group, with the time it was read in seconds since the epoch."""
 
-    told: GroupTold
+    told: GroupReport
     read_at: float
 
 
@@ -81,7 +88,7 @@ class GroupStore:
     """
 
     def __init__(self) -> None:
-        self.view = GroupsView()
+        self.view = GroupsSnapshot()
         self.in_sight: Collection[str] = frozenset()
         """The visible groups, which are never evicted."""
         self.last_active: dict[str, LastActive] = {}
@@ -91,13 +98,13 @@ class GroupStore:
         self._dirty: dict[str, bool] = {}
         """The groups to republish, and whether each has a new lag sample."""
         self._reports: dict[str, _TimedReport] = {}
-        self._ranges = Ranges()
-        self._series: dict[str, dict[TopicPartition, Series]] = {}
+        self._ranges = OffsetRangeCache()
+        self._series: dict[str, dict[TopicPartition, LagSeries]] = {}
         self._behind_since: dict[str, float] = {}
         self._stopped: dict[str, LastActive] = {}
         self._cached_partitions = 0
         self._lists = GroupLists()
-        self._failures: dict[tuple[str, str], Fault] = {}
+        self._failures: dict[tuple[str, str], ReadFailure] = {}
         self._clock_offset_s = _clock_offset_s()
 
     async def write(self, steps: Steps[T]) -> T:
@@ -108,26 +115,26 @@ class GroupStore:
         self._writers += 1
         try:
             async with self._lock:
-                with kept(least=_GC_FREEZE_THRESHOLD):
-                    result = await in_steps(in_full_steps(steps))
+                with freeze_allocations(least=_GC_FREEZE_THRESHOLD):
+                    result = await run_steps(coalesce_steps(steps))
                     self._deferred_writes = self._deferred_writes + 1 if self._writers > 1 else 0
                     if self._deferred_writes % _MAX_DEFERRED_WRITES == 0:
-                        await in_steps(in_full_steps(self._publish_dirty()))
+                        await run_steps(coalesce_steps(self._publish_dirty()))
                 return result
         finally:
             self._writers -= 1
 
     def _write_blocking(self, steps: Steps[None]) -> None:
         """Run an incremental update and publish its changes without yielding to the event loop."""
-        at_once(steps)
-        at_once(self._publish_dirty())
+        run_steps_sync(steps)
+        run_steps_sync(self._publish_dirty())
 
     # Group lists
 
     def take_list(
         self,
         broker: int,
-        groups: tuple[GroupListed, ...],
+        groups: tuple[GroupListing, ...],
         expected: Collection[int],
         asked_at: float | None = None,
     ) -> None:
@@ -141,7 +148,7 @@ class GroupStore:
     def list_in_steps(
         self,
         broker: int,
-        groups: tuple[GroupListed, ...],
+        groups: tuple[GroupListing, ...],
         expected: Collection[int],
         asked_at: float | None = None,
     ) -> Steps[None]:
@@ -150,7 +157,7 @@ class GroupStore:
         has_changed = yield from self._lists.take(broker, groups, expected, asked_at)
         self._publish_lists(expected, is_new=has_changed)
 
-    def fail_list(self, broker: int, fault: Fault, expected: Collection[int]) -> None:
+    def fail_list(self, broker: int, fault: ReadFailure, expected: Collection[int]) -> None:
         """Record that a broker failed to list its groups, and keep those groups as they were last seen."""
         self.put_fault(fault)
         self._publish_lists(expected, is_new=self._lists.fail(broker, expected))
@@ -159,7 +166,7 @@ class GroupStore:
         """Record which groups cannot be listed now. Call this before storing a list."""
         self._lists.is_offline = availability.may_be_offline
         if (fault := availability.fault(time.time())) is None:
-            self.clear_fault(*FAULT)
+            self.clear_fault(*OFFLINE_FAILURE_KEY)
         else:
             self.put_fault(fault)
 
@@ -171,7 +178,7 @@ class GroupStore:
         """Return whether the broker should be listed again because it may now coordinate a missing group."""
         return self._lists.awaits(broker)
 
-    def coordinated_by(self, broker: int) -> tuple[GroupListed, ...]:
+    def coordinated_by(self, broker: int) -> tuple[GroupListing, ...]:
         """Return the groups that the broker last listed."""
         return self._lists.groups_of(broker)
 
@@ -198,12 +205,12 @@ class GroupStore:
         """
         up = {f"broker {broker}" for broker in expected}
         for what, where in list(self._failures):
-            if where not in up and (what, where) != FAULT:
+            if where not in up and (what, where) != OFFLINE_FAILURE_KEY:
                 self.clear_fault(what, where)
 
     # Group details
 
-    def take_groups(self, told: Mapping[str, GroupTold], read_at: float, *, shows: bool = True) -> None:
+    def take_groups(self, told: Mapping[str, GroupReport], read_at: float, *, shows: bool = True) -> None:
         """Store the members and committed offsets that a coordinator reported.
 
         If `shows` is false, they are published later, together with the end offsets.
@@ -211,7 +218,7 @@ class GroupStore:
         self._write_blocking(self.groups_in_steps(told, read_at, shows=shows, has_members=shows))
 
     def groups_in_steps(
-        self, told: Mapping[str, GroupTold], read_at: float, *, shows: bool = True, has_members: bool = True
+        self, told: Mapping[str, GroupReport], read_at: float, *, shows: bool = True, has_members: bool = True
     ) -> Steps[None]:
         """Store a coordinator's group reports incrementally. See `take_groups`.
 
@@ -241,7 +248,7 @@ class GroupStore:
         Only these offsets can be overtaken by retention.
         """
         found: dict[str, CommittedOffsets] = {}
-        pace = StepPace()
+        pace = StepTimer()
         for name in names:
             series, unchanged = self._series.get(name, {}), dict(self.offsets_of(name))
             for key, committed in self.offsets_of(name).items():
@@ -278,16 +285,16 @@ class GroupStore:
         """Store start and end offsets and add lag samples incrementally. See `take_ends`."""
         self._reset_after_suspend()
         yield from self._ranges.take(ends, starts, asked)
-        pace = StepPace()
+        pace = StepTimer()
         for name, offsets in committed.items():
             if name not in self._reports:
                 continue  # It was deleted meanwhile.
             series = self._series.setdefault(name, {})
             yield from keep_only(series, offsets)
-            for key in in_both(offsets, ends):
+            for key in common_partitions(offsets, ends):
                 (end, at), start = ends[key], self._ranges.starts.get(key)
                 lag = offsets[key].lag(end, start or 0)
-                series.setdefault(key, Series()).add(Sample(at, offsets[key].offset, end, lag, start))
+                series.setdefault(key, LagSeries()).add(Sample(at, offsets[key].offset, end, lag, start))
                 if pace.is_over():
                     yield
                     pace.restart()
@@ -296,12 +303,12 @@ class GroupStore:
 
     def offsets_to_fetch(self, names: Iterable[str]) -> set[PartitionOffset]:
         """Return the offsets of the first unread records that must be fetched to compute the groups' time lag."""
-        return at_once(self.offsets_to_fetch_in_steps(names))
+        return run_steps_sync(self.offsets_to_fetch_in_steps(names))
 
     def offsets_to_fetch_in_steps(self, names: Iterable[str]) -> Steps[set[PartitionOffset]]:
         """Return the offsets of the first unread records that must be fetched, incrementally."""
         positions: set[PartitionOffset] = set()
-        pace = StepPace()
+        pace = StepTimer()
         for name in names:
             for key, series in self._series.get(name, {}).items():
                 offset = series.next_fetch_offset(self._ranges.written(key, series.first_unread))
@@ -312,13 +319,13 @@ class GroupStore:
                     pace.restart()
         return positions
 
-    def take_records(self, names: Iterable[str], found: Found) -> None:
+    def take_records(self, names: Iterable[str], found: FirstRecords) -> None:
         """Store the first unread records that were fetched for these groups."""
         self._write_blocking(self.records_in_steps(names, found))
 
-    def records_in_steps(self, names: Iterable[str], found: Found) -> Steps[None]:
+    def records_in_steps(self, names: Iterable[str], found: FirstRecords) -> Steps[None]:
         """Store the first unread records that were fetched for these groups, incrementally."""
-        pace = StepPace()
+        pace = StepTimer()
         for name in names:
             for key, series in self._series.get(name, {}).items():
                 record = found.get(PartitionOffset(*key, series.asked))
@@ -329,7 +336,7 @@ class GroupStore:
                     yield
                     pace.restart()
 
-    def commit_patterns_in_steps(self, name: str, habits: Habits) -> Steps[None]:
+    def commit_patterns_in_steps(self, name: str, habits: GroupCommitPatterns) -> Steps[None]:
         """Store how the group committed before monitoring began, as read from `__consumer_offsets`."""
         series, clock_offset_s = self._series.get(name, {}), _clock_offset_s()
         for key in habits.of.keys() & series.keys():
@@ -338,21 +345,21 @@ class GroupStore:
         if name in self._reports and habits.behind_since is not None:
             self._behind_since[name] = habits.behind_since
         detail = self.view.details.get(name)
-        if detail is not None and has_stopped_unseen(detail) and habits.last_active is not None:
+        if detail is not None and stopped_before_monitoring(detail) and habits.last_active is not None:
             self._stopped[name] = habits.last_active
         self._mark_dirty((name,))
         yield
 
     def keys_of(self, name: str) -> set[TopicPartition]:
         """Return every partition that the group has committed or is assigned."""
-        return at_once(self.keys_in_steps((name,)))
+        return run_steps_sync(self.keys_in_steps((name,)))
 
     def keys_in_steps(self, names: Iterable[str]) -> Steps[set[TopicPartition]]:
         """Return every partition that these groups have committed or are assigned, incrementally."""
         keys: set[TopicPartition] = set()
         for report in [self._reports[name].told for name in names if name in self._reports]:
             assigned = () if report.seen is None else (key for key, _ in report.seen.assignments())
-            for chunk in portions(chain(report.offsets or (), assigned)):
+            for chunk in step_chunks(chain(report.offsets or (), assigned)):
                 keys.update(chunk)
                 yield
         return keys
@@ -376,13 +383,13 @@ class GroupStore:
                 continue  # It was deleted meanwhile.
             report = entry.told
             listed, series = self.view.by_name.get(name), self._series.get(name, {})
-            parts = yield from parts_of(report, listed, series, self._ranges)
+            parts = yield from build_group_partitions(report, listed, series, self._ranges)
             lag = parts.totals.lag if has_lag and parts is not None and not report.is_partial else None
             rebuilt[name] = self._build_detail(name, entry, parts, lag)
             yield
-            if is_quiet(rebuilt[name]) and not is_far_behind(rebuilt[name]):
+            if appears_healthy(rebuilt[name]) and not is_far_behind(rebuilt[name]):
                 self._behind_since.pop(name, None)
-            if not has_stopped_unseen(rebuilt[name]):
+            if not stopped_before_monitoring(rebuilt[name]):
                 self._stopped.pop(name, None)
             yield
         details = dict(self.view.details)
@@ -392,27 +399,27 @@ class GroupStore:
                 details[name] = detail
                 self._cached_partitions += len(detail.parts or ()) - len((before and before.parts) or ())
         self._publish(details=details)
-        excess = self._cached_partitions - MOST_PARTS
+        excess = self._cached_partitions - MAX_CACHED_PARTITIONS
         if excess > 0:
             protected = {*rebuilt, *self.in_sight}
             oldest = (name for name, detail in details.items() if detail.parts and name not in protected)
             self._evict_groups(list(islice(oldest, 1 + len(details) * excess // self._cached_partitions)))
 
     def _build_detail(
-        self, name: str, entry: _TimedReport, parts: tuple[GroupPart, ...] | None, new_lag: int | None
+        self, name: str, entry: _TimedReport, parts: tuple[GroupPartition, ...] | None, new_lag: int | None
     ) -> GroupDetail:
         """Build a group's `GroupDetail` from its latest report and its previous detail."""
         (report, read_at), before = entry, self.view.details.get(name)
         past = () if before is None else before.past
         if new_lag is not None:
-            past = continued(past, time.time(), new_lag)
+            past = append_lag_sample(past, time.time(), new_lag)
         active = self.last_active.pop(name, None)
         if active is not None and (before is None or before.manned_at is None):
             before = GroupDetail(name, manned_at=active.at, assigned_topics=active.topics)
         stopped_at, topics = self._stopped.get(name, (None, None))
         return GroupDetail(
             name, report.seen, parts, report.reason, read_at, past, report.is_partial,
-            *attendance(report, self.view.by_name.get(name), before, read_at), self._behind_since.get(name),
+            *membership_times(report, self.view.by_name.get(name), before, read_at), self._behind_since.get(name),
             assigned_topics(report, before) or topics, stopped_at,
         )  # fmt: skip
 
@@ -448,11 +455,11 @@ class GroupStore:
 
     # Topic consumers and failures
 
-    def take_readers(self, readers: TopicReaders | None) -> None:
+    def take_readers(self, readers: TopicConsumers | None) -> None:
         """Publish the groups that consume the selected topic, or None to clear them."""
         self._publish(readers=readers)
 
-    def put_fault(self, fault: Fault) -> None:
+    def put_fault(self, fault: ReadFailure) -> None:
         """Publish a read failure, unless the same failure is already recorded."""
         known = self._failures.get((fault.what, fault.where))
         if known is not None and known.reason == fault.reason:

@@ -9,43 +9,43 @@ from typing import Final, NamedTuple, TypeVar
 
 from ktui.adapters.client.client import KafkaClient, known_values
 from ktui.adapters.client.leaders import LeaderMap
-from ktui.adapters.client.requests.offsets.pieces import in_pieces
+from ktui.adapters.client.requests.offsets.pieces import chunk_partitions
 from ktui.adapters.client.requests.offsets.table import decode
-from ktui.adapters.client.requests.offsets.wire import EARLIEST, LATEST, MOST_PARTITIONS
+from ktui.adapters.client.requests.offsets.wire import EARLIEST, LATEST, MAX_PARTITIONS_PER_REQUEST
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.partitions import NO_LEADER, Column, column
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.steps import StepPace, Steps, at_once, in_steps, portions
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps, run_steps_sync, step_chunks
 from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
-from ktui.adapters.rates.sampling.offsets_line import OffsetsLine, OffsetsLinks, Request
+from ktui.adapters.rates.sampling.offsets_line import LeaderOffsetsRequest, OffsetsChannel, OffsetsLinks
 
 T = TypeVar("T")
 
-ANSWER_S: Final = 4.0
+RESPONSE_TIMEOUT_S: Final = 4.0
 
 Parts = dict[str, list[int]]
 """Partition indexes by topic."""
 
 
-def by_leader(topics: TopicMap, keys: Iterable[TopicPartition]) -> dict[int, Parts]:
+def group_by_leader(topics: TopicMap, keys: Iterable[TopicPartition]) -> dict[int, Parts]:
     """Group the partitions by leader, omitting those that have no leader or whose topic is unknown."""
-    return at_once(_group_by_leader_in_steps(topics, keys))
+    return run_steps_sync(_group_by_leader_in_steps(topics, keys))
 
 
-async def by_leaders(topics: TopicMap, keys: Iterable[TopicPartition]) -> dict[int, Parts]:
+async def group_by_leader_async(topics: TopicMap, keys: Iterable[TopicPartition]) -> dict[int, Parts]:
     """Group the partitions by leader, yielding to the event loop. `keys` must not change meanwhile."""
-    return await in_steps(_group_by_leader_in_steps(topics, keys))
+    return await run_steps(_group_by_leader_in_steps(topics, keys))
 
 
 def _group_by_leader_in_steps(topics: TopicMap, keys: Iterable[TopicPartition]) -> Steps[dict[int, Parts]]:
     found: defaultdict[int, Parts] = defaultdict(dict)
     wanted: defaultdict[str, set[int]] = defaultdict(set)
-    for chunk in portions(keys):
+    for chunk in step_chunks(keys):
         for name, index in chunk:
             wanted[name].add(index)
         yield
-    pace = StepPace()
+    pace = StepTimer()
     for name, indexes in wanted.items():
         topic = topics.get(name)
         if topic is None:
@@ -60,14 +60,14 @@ def _group_by_leader_in_steps(topics: TopicMap, keys: Iterable[TopicPartition]) 
     return dict(found)
 
 
-def keys_in(*several: Parts) -> Iterator[TopicPartition]:
+def iter_partitions(*several: Parts) -> Iterator[TopicPartition]:
     """Iterate over the (topic, index) pairs in these mappings of partition indexes by topic."""
     return ((name, index) for parts in several for name, indexes in parts.items() for index in indexes)
 
 
-async def places_in(parts: Parts, places: Iterable[PartitionOffset]) -> set[PartitionOffset]:
+async def offsets_in_partitions(parts: Parts, places: Iterable[PartitionOffset]) -> set[PartitionOffset]:
     """Return the offsets in `places` that belong to the given partitions."""
-    return await in_steps(
+    return await run_steps(
         _filter_offsets_in_steps({name: frozenset(indexes) for name, indexes in parts.items()}, places)
     )
 
@@ -77,7 +77,7 @@ def _filter_offsets_in_steps(
 ) -> Steps[set[PartitionOffset]]:
     """Return the offsets that belong to the given partitions, incrementally."""
     found: set[PartitionOffset] = set()
-    for chunk in portions(offsets):
+    for chunk in step_chunks(offsets):
         found.update(offset for offset in chunk if offset.partition in parts.get(offset.topic, ()))
         yield
     return found
@@ -92,7 +92,7 @@ class LeaderRanges(NamedTuple):
     """The log start offset of each partition."""
 
 
-def joined(answers: Iterable[LeaderRanges | None]) -> LeaderRanges:
+def merge_ranges(answers: Iterable[LeaderRanges | None]) -> LeaderRanges:
     """Merge the offset ranges of several leaders. None stands for a leader that did not respond."""
     ends: dict[TopicPartition, tuple[int, float]] = {}
     starts: dict[TopicPartition, int] = {}
@@ -103,7 +103,7 @@ def joined(answers: Iterable[LeaderRanges | None]) -> LeaderRanges:
     return LeaderRanges(ends, starts)
 
 
-async def ranges_of_all(pool: OffsetsLinks, leader: int, parts: Parts) -> LeaderRanges:
+async def fetch_ranges(pool: OffsetsLinks, leader: int, parts: Parts) -> LeaderRanges:
     """Fetch the start and end offsets of the partitions from their leader. Raises AdapterError."""
     ends = await end_offsets(pool, leader, parts)
     return LeaderRanges(ends, await start_offsets(pool, leader, parts))
@@ -124,16 +124,18 @@ async def ranges_at_new_leaders(
     )
 
 
-async def ranges_of_late(
+async def fetch_lagging_ranges(
     pool: OffsetsLinks, leader: int, parts: Parts, committed: Iterable[CommittedOffsets]
 ) -> LeaderRanges:
     """Fetch the end offsets of all the partitions, and the start offsets of those where `committed` has lag."""
     ends = await end_offsets(pool, leader, parts)
-    lagging = await in_steps(_lagging_partitions(committed, ends))
+    lagging = await run_steps(_lagging_partitions(committed, ends))
     return LeaderRanges(ends, await start_offsets(pool, leader, lagging) if lagging else {})
 
 
-def in_both(one: Collection[TopicPartition], other: Collection[TopicPartition]) -> Iterator[TopicPartition]:
+def common_partitions(
+    one: Collection[TopicPartition], other: Collection[TopicPartition]
+) -> Iterator[TopicPartition]:
     """Iterate over the partitions that are in both collections.
 
     This is lazy, because building a set would block the event loop.
@@ -147,9 +149,9 @@ def _lagging_partitions(
 ) -> Steps[Parts]:
     """Return the partitions in which any committed offset is before the end."""
     lagging: defaultdict[str, set[int]] = defaultdict(set)
-    pace = StepPace()
+    pace = StepTimer()
     for offsets in committed:
-        for key in in_both(offsets, ends):
+        for key in common_partitions(offsets, ends):
             if offsets[key].offset < ends[key][0]:
                 lagging[key[0]].add(key[1])
             if pace.is_over():
@@ -174,11 +176,11 @@ async def _list_offsets(
     pool: OffsetsLinks, leader: int, parts: Parts, at: int, value: Callable[[int, float], T]
 ) -> dict[TopicPartition, T]:
     """Send ListOffsets to the leader in chunks, and map each offset and its response time through `value`."""
-    line = OffsetsLine(pool, leader, timeout_s=ANSWER_S)
+    line = OffsetsChannel(pool, leader, timeout_s=RESPONSE_TIMEOUT_S)
     found: dict[TopicPartition, T] = {}
-    for chunk in in_pieces(parts, MOST_PARTITIONS):
-        response = await line.send(Request(tuple(chunk), at))
-        decoded = (await in_steps(decode(response.version, response.data))).answer
+    for chunk in chunk_partitions(parts, MAX_PARTITIONS_PER_REQUEST):
+        response = await line.send(LeaderOffsetsRequest(tuple(chunk), at))
+        decoded = (await run_steps(decode(response.version, response.data))).answer
         rows = decoded.rows
         for name, first, end in rows.topics:
             for row in range(first, end):

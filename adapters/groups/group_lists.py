@@ -14,13 +14,13 @@ from itertools import chain
 from operator import attrgetter
 from typing import Final
 
-from ktui.adapters.common.steps import StepPace, Steps, at_once, equal_in_steps, sorted_in_steps
-from ktui.adapters.groups.model import GroupListed
+from ktui.adapters.common.steps import Steps, StepTimer, equal_in_steps, run_steps_sync, sorted_in_steps
+from ktui.adapters.groups.model import GroupListing
 from ktui.aliases import method_aliases
 
-SETTLES_S: Final = 1.0
+COORDINATOR_SETTLE_S: Final = 1.0
 """The time that a broker may need to learn which groups it now coordinates."""
-MISSED_S: Final = 150.0
+MISSING_GROUP_TIMEOUT_S: Final = 150.0
 """The longest time that a missing group is retained while a broker does not respond."""
 _NEVER: Final = float("-inf")
 _NAME: Final = attrgetter("name")
@@ -31,16 +31,16 @@ class GroupLists:
     """The merged group lists of all brokers. `by_name` holds every group, sorted by name."""
 
     def __init__(self) -> None:
-        self.is_offline: Callable[[GroupListed], bool] = lambda group: False
+        self.is_offline: Callable[[GroupListing], bool] = lambda group: False
         """A predicate that says whether no broker can coordinate a group now."""
         self.offline: frozenset[str] = frozenset()
         """The groups that are in no list because no broker can coordinate them."""
-        self.by_name: Mapping[str, GroupListed] = {}
+        self.by_name: Mapping[str, GroupListing] = {}
         self.is_complete = False
         """Whether every broker has responded or failed."""
         self.stale: frozenset[int] = frozenset()
         """The coordinators that cannot be queried. Their groups are as they were last seen."""
-        self._lists: dict[int, tuple[GroupListed, ...]] = {}
+        self._lists: dict[int, tuple[GroupListing, ...]] = {}
         self._requested_at: dict[int, float] = {}
         """The `time.monotonic()` of the last successful request to each broker."""
         self._unresponsive: set[int] = set()
@@ -48,7 +48,7 @@ class GroupLists:
         """The groups that are in no list, and when each went missing."""
 
     def take(
-        self, broker: int, groups: Collection[GroupListed], expected: Collection[int], asked_at: float
+        self, broker: int, groups: Collection[GroupListing], expected: Collection[int], asked_at: float
     ) -> Steps[bool]:
         """Store one broker's list and return whether anything changed. `expected` holds the brokers that are up."""
         ordered = tuple((yield from sorted_in_steps(tuple(groups), _NAME)))
@@ -62,23 +62,23 @@ class GroupLists:
     def fail(self, broker: int, expected: Collection[int]) -> bool:
         """Mark a broker as unresponsive, keep its groups, and return whether anything changed."""
         self._unresponsive.add(broker)
-        return at_once(self._rebuild({broker: (), **self._lists}, expected, time.monotonic()))
+        return run_steps_sync(self._rebuild({broker: (), **self._lists}, expected, time.monotonic()))
 
     def has(self, broker: int) -> bool:
         """Return whether the broker has listed its groups and responded to the latest request."""
         return broker in self._lists and broker not in self._unresponsive
 
-    def groups_of(self, broker: int) -> tuple[GroupListed, ...]:
+    def groups_of(self, broker: int) -> tuple[GroupListing, ...]:
         """Return the groups that the broker last listed."""
         return self._lists.get(broker, ())
 
     def awaits(self, broker: int) -> bool:
         """Return whether the broker should be listed again because it may now coordinate a missing group."""
         missed_at = max(self._missing_since.values(), default=_NEVER)
-        return self._requested_at.get(broker, _NEVER) < missed_at + SETTLES_S
+        return self._requested_at.get(broker, _NEVER) < missed_at + COORDINATOR_SETTLE_S
 
     def _rebuild(
-        self, lists: Mapping[int, tuple[GroupListed, ...]], expected: Collection[int], missed_at: float
+        self, lists: Mapping[int, tuple[GroupListing, ...]], expected: Collection[int], missed_at: float
     ) -> Steps[bool]:
         """Rebuild `by_name` from the lists of the brokers that are up, and return whether anything changed."""
         if not expected:
@@ -103,10 +103,10 @@ class GroupLists:
         self.stale = frozenset(self._unresponsive | gone)
         return True
 
-    def _merge_lists(self, lists: Mapping[int, tuple[GroupListed, ...]]) -> Steps[dict[str, GroupListed]]:
+    def _merge_lists(self, lists: Mapping[int, tuple[GroupListing, ...]]) -> Steps[dict[str, GroupListing]]:
         """Merge the brokers' lists into one dict, sorted by group name."""
-        found: dict[str, GroupListed] = {}
-        pace = StepPace()
+        found: dict[str, GroupListing] = {}
+        pace = StepTimer()
         for group in (yield from sorted_in_steps(tuple(chain.from_iterable(lists.values())), _NAME)):
             known = found.get(group.name)
             # A group that two brokers list has moved. Trust the broker that still responds.
@@ -118,8 +118,8 @@ class GroupLists:
         return found
 
     def _retain_missing_groups(
-        self, found: Mapping[str, GroupListed], expected: Collection[int], missed_at: float
-    ) -> dict[str, GroupListed]:
+        self, found: Mapping[str, GroupListing], expected: Collection[int], missed_at: float
+    ) -> dict[str, GroupListing]:
         """Update the record of groups that are in no list, and return those that may still exist."""
         now = time.monotonic()
         absent = self.by_name.keys() - found.keys()
@@ -129,7 +129,7 @@ class GroupLists:
         self._missing_since = {
             name: at
             for name, at in since.items()
-            if now - at < MISSED_S
+            if now - at < MISSING_GROUP_TIMEOUT_S
             and not self._is_deletion_confirmed(self.by_name[name].coordinator, at, expected)
         }
         return {name: self.by_name[name] for name in (*self._missing_since, *self.offline)}
@@ -137,6 +137,7 @@ class GroupLists:
     def _is_deletion_confirmed(self, coordinator: int, missed_at: float, expected: Collection[int]) -> bool:
         """Return whether every broker, including the old coordinator, has responded since a group went missing."""
         return all(
-            self._requested_at.get(broker, _NEVER) >= missed_at + (0 if broker == coordinator else SETTLES_S)
+            self._requested_at.get(broker, _NEVER)
+            >= missed_at + (0 if broker == coordinator else COORDINATOR_SETTLE_S)
             for broker in expected
         )

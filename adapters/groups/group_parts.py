@@ -10,27 +10,30 @@ from operator import itemgetter
 from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.steps import StepPace, Steps, portions, sorted_in_steps
-from ktui.adapters.groups.lag import Series, with_busy_members
+from ktui.adapters.common.steps import Steps, StepTimer, sorted_in_steps, step_chunks
+from ktui.adapters.groups.lag import LagSeries, downgrade_busy_stalls
 from ktui.adapters.groups.model import (
     EMPTY_STATES,
-    GroupListed,
-    GroupPart,
+    GroupListing,
+    GroupPartition,
     GroupType,
     Member,
-    SummedParts,
-    summed,
+    PartitionsWithTotals,
+    with_totals,
 )
-from ktui.adapters.groups.off_by_one import classify
-from ktui.adapters.groups.ranges import Ranges
-from ktui.adapters.groups.reading import GroupTold
+from ktui.adapters.groups.off_by_one import detect_off_by_one
+from ktui.adapters.groups.ranges import OffsetRangeCache
+from ktui.adapters.groups.reading import GroupReport
 
 _KEY: Final = itemgetter(0, 1)
 
 
-def parts_of(
-    told: GroupTold, listed: GroupListed | None, series: Mapping[TopicPartition, Series], ranges: Ranges
-) -> Steps[SummedParts | None]:
+def build_group_partitions(
+    told: GroupReport,
+    listed: GroupListing | None,
+    series: Mapping[TopicPartition, LagSeries],
+    ranges: OffsetRangeCache,
+) -> Steps[PartitionsWithTotals | None]:
     """Build the group's partitions with their lag and status, sorted by topic and index.
 
     Returns None if they have not been read. `told` is the coordinator's report.
@@ -46,14 +49,14 @@ def parts_of(
         member.assigned is not None for member in description.members
     )
     keys, owners = list(offsets), dict[TopicPartition, Member]()
-    for chunk in portions(() if description is None else description.assignments()):
+    for chunk in step_chunks(() if description is None else description.assignments()):
         keys += {key for key, _ in chunk if key not in offsets and key not in owners}
         owners.update(chunk)
         yield
     keys = yield from sorted_in_steps(keys, _KEY)
     is_shared = listed is not None and listed.type is GroupType.SHARE
-    reaches_end = is_shared or (yield from classify(list(series.values())))
-    parts, pace = [], StepPace()
+    reaches_end = is_shared or (yield from detect_off_by_one(list(series.values())))
+    parts, pace = [], StepTimer()
     for key in keys:
         owner, known = owners.get(key), series.get(key)
         if key in offsets and known is not None and key in ranges.ends:
@@ -66,13 +69,17 @@ def parts_of(
         if pace.is_over():
             yield
             pace.restart()
-    adjusted = yield from with_busy_members(parts)
-    return (yield from summed(adjusted))
+    adjusted = yield from downgrade_busy_stalls(parts)
+    return (yield from with_totals(adjusted))
 
 
 def _partition_without_lag(
-    key: TopicPartition, committed: int | None, owner: Member | None, ranges: Ranges, hidden: Collection[str]
-) -> GroupPart:
-    """Build a `GroupPart` that has offsets and an owner, but no lag or status."""
+    key: TopicPartition,
+    committed: int | None,
+    owner: Member | None,
+    ranges: OffsetRangeCache,
+    hidden: Collection[str],
+) -> GroupPartition:
+    """Build a `GroupPartition` that has offsets and an owner, but no lag or status."""
     end, start = ranges.ends.get(key), ranges.starts.get(key)
-    return GroupPart(*key, committed, end, owner, start=start, is_hidden=key[0] in hidden)
+    return GroupPartition(*key, committed, end, owner, start=start, is_hidden=key[0] in hidden)

@@ -8,32 +8,32 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui.adapters.groups.model import GroupDetail, GroupPart, LagStatus, Standing
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus, Stall
 
-LATE_S: Final = 300.0
+FAR_BEHIND_S: Final = 300.0
 """The time lag at which a group counts as far behind."""
-PATIENCE_S: Final = 60.0
+MIN_STALL_TIMEOUT_S: Final = 60.0
 """The shortest stall that counts as stuck.
 
 A dead member is detected after 45 s, and its replacement needs a little longer to commit.
 """
-UNKNOWN_PATIENCE_S: Final = 300.0
+DEFAULT_STALL_TIMEOUT_S: Final = 300.0
 """The stall timeout for a group with an unknown commit interval. Its unread records must be this old."""
 _MIN_OBSERVED_STALL_S: Final = 75.0
 """The time for which a group with an unknown commit interval must also be observed to stall.
 
 It may be far behind and commit only once a minute.
 """
-RETURNS_S: Final = 600.0
+MEMBER_RESTART_S: Final = 600.0
 """The time within which failed members are expected to be restarted."""
-LEFT_S: Final = 3600.0
+INACTIVE_S: Final = 3600.0
 """The time after which consumers are assumed not to return."""
 ABANDONED_S: Final = 7 * 86_400.0
 """The time without members after which a group no longer counts as an outage.
 
 This is Kafka's default for `offsets.retention.minutes`.
 """
-RESTLESS_S: Final = 300.0
+CHURN_STALL_TIMEOUT_S: Final = 300.0
 """The stall timeout while members join and leave, as during a deployment."""
 _PAUSE_FACTOR: Final = 2.0
 """The multiple of its usual commit interval for which a group may stall."""
@@ -57,7 +57,9 @@ _CATCH_UP_RATIO: Final = 0.98
 _CATCH_UP_WINDOW_S: Final = 120.0
 
 
-def settled(status: LagStatus | None, standing: Standing | None, behind_s: float | None) -> LagStatus | None:
+def adjust_status(
+    status: LagStatus | None, standing: Stall | None, behind_s: float | None
+) -> LagStatus | None:
     """Adjust a partition's WARNING or STALLED status for its usual commit interval.
 
     Returns None if it is too early to decide.
@@ -70,7 +72,7 @@ def settled(status: LagStatus | None, standing: Standing | None, behind_s: float
     return status if is_slow else None
 
 
-def is_quiet(detail: GroupDetail) -> bool:
+def appears_healthy(detail: GroupDetail) -> bool:
     """Return whether the group shows no sign of trouble, which includes having no data yet."""
     if detail.status is None:
         return not any(part.standing is not None and part.lag for part in detail.parts or ())
@@ -79,8 +81,8 @@ def is_quiet(detail: GroupDetail) -> bool:
 
 def may_be_stuck(detail: GroupDetail) -> bool:
     """Return whether a group with current or recent members is losing records or has a stalled partition."""
-    if not is_manned(detail) or is_quiet(detail):
-        return is_manned(detail) and bool(detail.lost)
+    if not is_recently_active(detail) or appears_healthy(detail):
+        return is_recently_active(detail) and bool(detail.lost)
     return any(part.standing is not None and part.status is not LagStatus.OK for part in detail.parts or ())
 
 
@@ -89,35 +91,35 @@ def has_age(detail: GroupDetail) -> bool:
     return detail.behind_s is not None and not detail.is_behind_at_least
 
 
-def is_late_since_ever(detail: GroupDetail) -> bool:
+def needs_record_timestamps(detail: GroupDetail) -> bool:
     """Return whether the group's first unread records should be fetched.
 
     They may predate monitoring, in which case only their timestamps show their age.
     """
     if has_age(detail):
         return is_far_behind(detail)
-    return not is_quiet(detail) or (is_manned(detail) and detail.status is LagStatus.OK)
+    return not appears_healthy(detail) or (is_recently_active(detail) and detail.status is LagStatus.OK)
 
 
-def lacks_habit(detail: GroupDetail) -> bool:
+def needs_commit_interval(detail: GroupDetail) -> bool:
     """Return whether an active group has a stalled partition whose commit interval is not known yet.
 
     Reading `__consumer_offsets` would reveal the interval.
     """
     stalls = (part.standing for part in detail.parts or () if part.status in _POSSIBLY_STALLED)
-    return is_manned(detail) and any(
+    return is_recently_active(detail) and any(
         stall is not None and stall.paused_s is None and stall.for_s >= _SLOW_MARGIN_S for stall in stalls
     )
 
 
 def is_far_behind(detail: GroupDetail) -> bool:
     """Return whether a group with current or recent members has enough time lag to be a problem."""
-    return is_manned(detail) and (detail.behind_s or 0.0) >= LATE_S
+    return is_recently_active(detail) and (detail.behind_s or 0.0) >= FAR_BEHIND_S
 
 
-def is_manned(detail: GroupDetail) -> bool:
+def is_recently_active(detail: GroupDetail) -> bool:
     """Return whether the group has members, or had some recently."""
-    return detail.manned_at is not None and (detail.read_at or 0.0) - detail.manned_at < RETURNS_S
+    return detail.manned_at is not None and (detail.read_at or 0.0) - detail.manned_at < MEMBER_RESTART_S
 
 
 def has_members(detail: GroupDetail) -> bool:
@@ -127,22 +129,26 @@ def has_members(detail: GroupDetail) -> bool:
     return detail.manned_at is not None and detail.manned_at == detail.read_at
 
 
-def has_stopped_unseen(detail: GroupDetail) -> bool:
+def stopped_before_monitoring(detail: GroupDetail) -> bool:
     """Return whether the group stopped before monitoring began, so that only its commit log can show when."""
     if detail.manned_at is not None or has_members(detail):
         return False
-    return bool(detail.lost) or (detail.status is LagStatus.STOPPED and (detail.behind_s or 0.0) >= LEFT_S)
+    return bool(detail.lost) or (
+        detail.status is LagStatus.STOPPED and (detail.behind_s or 0.0) >= INACTIVE_S
+    )
 
 
-def is_still_committed(part: GroupPart) -> bool:
+def is_still_committed(part: GroupPartition) -> bool:
     """Return whether the offset moved recently. Consumers that assign partitions themselves commit without joining."""
     standing = part.standing
     if standing is None:
         return True
-    return standing.is_whole and standing.for_s < max(LATE_S, _PAUSE_FACTOR * (standing.paused_s or 0.0))
+    return standing.is_whole and standing.for_s < max(
+        FAR_BEHIND_S, _PAUSE_FACTOR * (standing.paused_s or 0.0)
+    )
 
 
-def held(detail: GroupDetail) -> Sequence[GroupPart]:
+def assigned_partitions(detail: GroupDetail) -> Sequence[GroupPartition]:
     """Return the partitions that the group's members consume.
 
     If the assignments are unknown, return all partitions of a group that has members.
@@ -153,12 +159,12 @@ def held(detail: GroupDetail) -> Sequence[GroupPart]:
     return [part for part in parts if part.member is not None]
 
 
-def moving(detail: GroupDetail) -> Sequence[GroupPart]:
+def progressing_partitions(detail: GroupDetail) -> Sequence[GroupPartition]:
     """Return the group's partitions that are not stalled, regardless of who its members are."""
     return [part for part in detail.parts or () if part.standing is None]
 
 
-def stands_too_long(part: GroupPart, detail: GroupDetail, watched_s: float | None = None) -> bool:
+def is_stalled_too_long(part: GroupPartition, detail: GroupDetail, watched_s: float | None = None) -> bool:
     """Return whether the partition has been stalled long enough to be reported.
 
     `watched_s` is the length of a one-off observation, which is sufficient if the earlier commits are known.
@@ -171,10 +177,12 @@ def stands_too_long(part: GroupPart, detail: GroupDetail, watched_s: float | Non
     required_s = min(timeout_s, _MIN_OBSERVED_STALL_S) if standing.paused_s is None else timeout_s
     if watched_s is not None:
         required_s = min(required_s, _OBSERVED_FRACTION * watched_s)
-    return min(standing.for_s, steady_s) >= required_s or standing.for_s >= max(RESTLESS_S, timeout_s)
+    return min(standing.for_s, steady_s) >= required_s or standing.for_s >= max(
+        CHURN_STALL_TIMEOUT_S, timeout_s
+    )
 
 
-def _exceeds_stall_timeout(standing: Standing, status: LagStatus | None, behind_s: float | None) -> bool:
+def _exceeds_stall_timeout(standing: Stall, status: LagStatus | None, behind_s: float | None) -> bool:
     """Return whether a stall has lasted longer than its timeout.
 
     If the commit interval is unknown, the age of the oldest unread record also counts as stall time.
@@ -184,11 +192,11 @@ def _exceeds_stall_timeout(standing: Standing, status: LagStatus | None, behind_
     return stalled_s >= _stall_timeout_s(standing, status)
 
 
-def _stall_timeout_s(standing: Standing, status: LagStatus | None) -> float:
+def _stall_timeout_s(standing: Stall, status: LagStatus | None) -> float:
     """Return how long a partition may stall, given its usual commit interval and its status."""
     if standing.paused_s is None:
-        return _MIN_OBSERVED_STALL_S if status in _BLOCKED_STATUSES else UNKNOWN_PATIENCE_S
-    return max(PATIENCE_S, _PAUSE_FACTOR * standing.paused_s)
+        return _MIN_OBSERVED_STALL_S if status in _BLOCKED_STATUSES else DEFAULT_STALL_TIMEOUT_S
+    return max(MIN_STALL_TIMEOUT_S, _PAUSE_FACTOR * standing.paused_s)
 
 
 def usual_pause_s(usual_s: float | None, paused_s: float) -> float:
@@ -197,11 +205,11 @@ def usual_pause_s(usual_s: float | None, paused_s: float) -> float:
     Growth is capped, so that a group that was stuck once is not given that much time again.
     """
     if usual_s is None:
-        return min(paused_s, UNKNOWN_PATIENCE_S)
-    return max(min(paused_s, max(PATIENCE_S, _PAUSE_FACTOR * usual_s)), _PAUSE_DECAY * usual_s)
+        return min(paused_s, DEFAULT_STALL_TIMEOUT_S)
+    return max(min(paused_s, max(MIN_STALL_TIMEOUT_S, _PAUSE_FACTOR * usual_s)), _PAUSE_DECAY * usual_s)
 
 
-def catches_up(detail: GroupDetail) -> bool:
+def is_catching_up(detail: GroupDetail) -> bool:
     """Return whether the group's lag has been shrinking noticeably over the last few minutes."""
     lags = [lag for _, lag in detail.past[-_TREND_SAMPLES:]]
     if len(lags) < _MIN_TREND_SAMPLES:
@@ -210,6 +218,6 @@ def catches_up(detail: GroupDetail) -> bool:
     return min(lags[half:]) < _CATCH_UP_RATIO * min(lags[:half])
 
 
-def unread_s(part: GroupPart) -> float:
+def unread_s(part: GroupPartition) -> float:
     """Return a lower bound on how long records have been waiting in the partition, in seconds."""
     return max(part.behind_s or 0.0, 0.0 if part.standing is None else part.standing.for_s)

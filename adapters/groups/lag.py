@@ -18,34 +18,34 @@ from operator import gt
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.steps import StepPace, Steps, portions
-from ktui.adapters.groups.judgement import settled, usual_pause_s
+from ktui.adapters.common.steps import Steps, StepTimer, step_chunks
+from ktui.adapters.groups.judgement import adjust_status, usual_pause_s
 from ktui.adapters.groups.model import (
     CLOCK_SKEW_S,
-    LATE_S,
-    STILL,
-    GroupPart,
+    NO_THROUGHPUT,
+    NORMAL_TIME_LAG_S,
+    GroupPartition,
+    GroupThroughput,
     LagStatus,
     Member,
-    Pace,
-    Standing,
+    Stall,
 )
 from ktui.adapters.groups.off_by_one import was_at_end
-from ktui.adapters.groups.ranges import Ranges, Written
+from ktui.adapters.groups.ranges import OffsetRangeCache, WriteTimeEstimate
 from ktui.adapters.groups.unread import FirstRecord
 from ktui.aliases import method_aliases
 
 WINDOW_S: Final = 60.0
 """The length of the evaluation window."""
-LEAST_S: Final = 20.0
+MIN_WINDOW_S: Final = 20.0
 """The shortest observation that allows a status to be evaluated."""
-LEAST_TREND_S: Final = 0.5
-READ_AGAIN_S: Final = 30.0
+MIN_TREND_WINDOW_S: Final = 0.5
+REFETCH_INTERVAL_S: Final = 30.0
 """The interval between fetches of the first unread record while a group makes progress.
 
 Each fetch costs a batch, which may be in tiered storage.
 """
-DENIED_AGAIN_S: Final = 600.0
+DENIED_RETRY_INTERVAL_S: Final = 600.0
 """The interval between fetches after an authorization failure. Brokers log each denial."""
 PRECISE_S: Final = 10.0
 """The uncertainty up to which an estimated write time is always precise enough."""
@@ -136,7 +136,7 @@ class _FetchedRecord(NamedTuple):
     take="set_first_record",
     waits="is_blocked_by_transaction",
 )
-class Series:
+class LagSeries:
     """The lag samples and commit timing of one partition of one group.
 
     It stores the samples in the window, and the one before, as plain numbers, because there may be a hundred
@@ -210,7 +210,7 @@ class Series:
         if read is None or not self.committed == read.record.offset == numbers[_END - _WIDTH] - 1:
             return False
         since = min(self._seen_ms / 1000, inf if read.written_at is None else read.written_at)
-        is_old = numbers[-_WIDTH] / 1000 - since >= LATE_S
+        is_old = numbers[-_WIDTH] / 1000 - since >= NORMAL_TIME_LAG_S
         return is_old and self.has_unread and not (self.is_blocked_by_transaction or read.record.is_denied)
 
     def reaches_end(self) -> bool | None:
@@ -252,7 +252,7 @@ class Series:
             if self._paused_s < 0 and paused_s is not None:
                 self._paused_s = paused_s
 
-    def _current_stall(self, behind_s: float | None) -> Standing | None:
+    def _current_stall(self, behind_s: float | None) -> Stall | None:
         """Return the current stall, or None if there is none.
 
         A stall starts at the last commit or when records became available, whichever is later.
@@ -262,20 +262,18 @@ class Series:
         if is_logged and behind_s is not None:
             for_s = max(for_s, min(behind_s, (now_ms - self._moved_ms) / 1000))
         is_whole = is_logged or self._paused_s != _UNKNOWN
-        return (
-            Standing(for_s, None if self._paused_s < 0 else self._paused_s, is_whole) if for_s > 0 else None
-        )
+        return Stall(for_s, None if self._paused_s < 0 else self._paused_s, is_whole) if for_s > 0 else None
 
     def part(
         self,
         key: TopicPartition,
         owner: Member | None,
-        ranges: Ranges,
+        ranges: OffsetRangeCache,
         *,
         is_held: bool,
         reaches_end: bool = True,
-    ) -> GroupPart:
-        """Build the `GroupPart` for this partition, with its lag, trend and status.
+    ) -> GroupPartition:
+        """Build the `GroupPartition` for this partition, with its lag, trend and status.
 
         `is_held` says whether it is assigned to a member, and `reaches_end` whether the group's commits reach
         the end offset.
@@ -285,8 +283,8 @@ class Series:
         if committed == end:
             # Fast path: most partitions are fully consumed.
             elapsed_s = (at - self._numbers[0]) / 1000
-            growth = -self._numbers[_LAG] / elapsed_s if elapsed_s >= LEAST_TREND_S else None
-            return GroupPart(
+            growth = -self._numbers[_LAG] / elapsed_s if elapsed_s >= MIN_TREND_WINDOW_S else None
+            return GroupPartition(
                 *key, end, end, owner, growth, LagStatus.OK, 0, known_start, 0, 0.0, self._throughput()
             )
         samples = Samples(*(self._numbers[column::_WIDTH] for column in range(_WIDTH)))
@@ -295,13 +293,17 @@ class Series:
         has_unread = self.has_unread and not self._may_be_marker
         behind_s, is_at_least = self._time_lag(key, ranges) if has_unread else (0.0, False)
         standing = self._current_stall(behind_s) if committed > end or has_unread else None
-        status = judged(samples, is_held=is_held, behind_s=behind_s, waits=self.is_blocked_by_transaction)
-        status = settled(status, standing, behind_s)
+        status = evaluate_status(
+            samples, is_held=is_held, behind_s=behind_s, waits=self.is_blocked_by_transaction
+        )
+        status = adjust_status(status, standing, behind_s)
         if committed > end:
-            return GroupPart(*key, committed, end, owner, status=status, start=known_start, standing=standing)
+            return GroupPartition(
+                *key, committed, end, owner, status=status, start=known_start, standing=standing
+            )
         deleted = self._count_lost(samples)
         is_doubtful = not reaches_end and committed == end - 1 and (has_unread or bool(deleted))
-        return GroupPart(
+        return GroupPartition(
             *key, committed, end, owner, trend(samples), status, samples.lags[-1], known_start, deleted,
             behind_s, self._throughput(), standing=standing, is_behind_at_least=is_at_least,
             is_off_by_one=self.is_off_by_one or (None if is_doubtful else False),
@@ -309,14 +311,14 @@ class Series:
 
     def _count_lost(self, samples: Samples) -> int | None:
         """Count the lost records, except for offsets that are known to hold nothing unprocessed."""
-        deleted, read = lost(samples), self._read
+        deleted, read = count_lost_records(samples), self._read
         if not deleted:
             return deleted
         if read is not None and read.asked <= self.committed and read.record.offset >= samples.starts[-1]:
             return 0  # Only transaction markers and aborted records were deleted.
         return deleted - self.is_off_by_one
 
-    def _throughput(self) -> Pace | None:
+    def _throughput(self) -> GroupThroughput | None:
         """Return the consume and produce rates, or None if the offset was rewound or the window is too short.
 
         Commits arrive every few seconds, so a shorter window may contain none.
@@ -325,9 +327,9 @@ class Series:
         elapsed_s = (numbers[-_WIDTH] - numbers[0]) / 1000
         read = numbers[_COMMITTED - _WIDTH] - numbers[_COMMITTED]
         written = numbers[_END - _WIDTH] - numbers[_END]
-        if elapsed_s < LEAST_S or read < 0:
+        if elapsed_s < MIN_WINDOW_S or read < 0:
             return None
-        return Pace(read / elapsed_s, written / elapsed_s) if written or read else STILL
+        return GroupThroughput(read / elapsed_s, written / elapsed_s) if written or read else NO_THROUGHPUT
 
     @property
     def committed(self) -> int:
@@ -364,7 +366,7 @@ class Series:
         if self.first_unread >= self._seen_end:
             self._seen_end, self._seen_ms = self._numbers[_END - _WIDTH], self._numbers[-_WIDTH]
 
-    def next_fetch_offset(self, written: Written | None) -> int | None:
+    def next_fetch_offset(self, written: WriteTimeEstimate | None) -> int | None:
         """Choose and remember the offset to fetch for the age of the first unread record, or return None if
         none is needed.
 
@@ -374,7 +376,7 @@ class Series:
         if not self.has_unread:
             return None
         if read is not None and read.asked <= offset:
-            interval_s = DENIED_AGAIN_S if read.record.is_denied else READ_AGAIN_S
+            interval_s = DENIED_RETRY_INTERVAL_S if read.record.is_denied else REFETCH_INTERVAL_S
             if now - read.read_at < interval_s:
                 return None
         is_known = read is not None and read.record.offset == offset and read.written_at is not None
@@ -382,7 +384,7 @@ class Series:
             PRECISE_S, PRECISE_SHARE * (now - written.at)
         )
         # For a stalled partition the age is not enough: there may be no record at all, or an open transaction.
-        is_progressing = self._numbers[-_WIDTH] - self._still_ms < 1000 * LATE_S
+        is_progressing = self._numbers[-_WIDTH] - self._still_ms < 1000 * NORMAL_TIME_LAG_S
         if (is_known or (is_precise and is_progressing)) and not self.is_blocked_by_transaction:
             return None
         self._fetch_offset = offset
@@ -416,7 +418,7 @@ class Series:
             return False
         return self.has_unread and read.record.stable <= read.record.offset
 
-    def _time_lag(self, key: TopicPartition, ranges: Ranges) -> tuple[float | None, bool]:
+    def _time_lag(self, key: TopicPartition, ranges: OffsetRangeCache) -> tuple[float | None, bool]:
         """Return the age of the first unread record, None if unknown, and whether it is only a lower bound."""
         now, offset = time.monotonic(), self.first_unread
         read = self._read if self._read is not None and self._read.asked <= offset else None
@@ -430,17 +432,17 @@ class Series:
         if at is not None:
             return max(0.0, now - min(at, seen_at)), False
         # A short lower bound would pass for a group that keeps up.
-        is_late = read is not None and now - seen_at >= LATE_S
+        is_late = read is not None and now - seen_at >= NORMAL_TIME_LAG_S
         return (now - seen_at, True) if is_late else (None, False)
 
 
 def trend(samples: Samples) -> float | None:
     """Return the lag growth in records per second, or None if the samples cover too little time."""
     passed = samples.passed_s
-    return (samples.lags[-1] - samples.lags[0]) / passed if passed >= LEAST_TREND_S else None
+    return (samples.lags[-1] - samples.lags[0]) / passed if passed >= MIN_TREND_WINDOW_S else None
 
 
-def lost(samples: Samples) -> int | None:
+def count_lost_records(samples: Samples) -> int | None:
     """Return the number of records deleted before they were consumed, or None if unknown.
 
     A client that deletes what it has just read, as Kafka Streams does, commits first, so a committed offset
@@ -458,15 +460,21 @@ def lost(samples: Samples) -> int | None:
     return start - committed if is_sure else None
 
 
-def judge(
+def evaluate_samples(
     samples: Iterable[Sample], *, is_held: bool, behind_s: float | None = None, waits: bool = False
 ) -> LagStatus | None:
     """Return the lag status for a window of samples, oldest first, or None if they cover too little time."""
     samples = list(samples)
-    return judged(Samples.of(samples), is_held=is_held, behind_s=behind_s, waits=waits) if samples else None
+    return (
+        evaluate_status(Samples.of(samples), is_held=is_held, behind_s=behind_s, waits=waits)
+        if samples
+        else None
+    )
 
 
-def judged(samples: Samples, *, is_held: bool, behind_s: float | None, waits: bool) -> LagStatus | None:
+def evaluate_status(
+    samples: Samples, *, is_held: bool, behind_s: float | None, waits: bool
+) -> LagStatus | None:
     """Return a partition's lag status, or None if the samples cover too little time.
 
     `is_held` says whether it is assigned to a member, `behind_s` is the age of the first unread record, and
@@ -474,29 +482,33 @@ def judged(samples: Samples, *, is_held: bool, behind_s: float | None, waits: bo
     """
     if samples.is_beyond_end:
         return LagStatus.BEYOND_END
-    if not samples.lags[-1] or (behind_s is not None and behind_s < LATE_S):
+    if not samples.lags[-1] or (behind_s is not None and behind_s < NORMAL_TIME_LAG_S):
         return LagStatus.OK
     if waits:
         return LagStatus.OPEN_TRANSACTION
-    has_time = samples.passed_s >= LEAST_S
+    has_time = samples.passed_s >= MIN_WINDOW_S
     if not is_held and (has_time or behind_s is not None) and _has_stopped(samples):
         return LagStatus.STOPPED
     return _status_from_progress(samples) if has_time else None
 
 
-def with_busy_members(parts: Sequence[GroupPart]) -> Steps[tuple[GroupPart, ...]]:
+def downgrade_busy_stalls(parts: Sequence[GroupPartition]) -> Steps[tuple[GroupPartition, ...]]:
     """Downgrade STALLED to WARNING for partitions whose member is working through lag in another partition.
 
     Such a member is too slow rather than stuck.
     """
     busy: set[object] = set()
-    for chunk in portions(parts):
-        lagging = (part for part in chunk if part.status in _PROGRESSING and (part.behind_s or 0.0) >= LATE_S)
+    for chunk in step_chunks(parts):
+        lagging = (
+            part
+            for part in chunk
+            if part.status in _PROGRESSING and (part.behind_s or 0.0) >= NORMAL_TIME_LAG_S
+        )
         busy.update(part.member and part.member.id for part in lagging)
         yield
     if not busy:
         return tuple(parts)
-    adjusted, pace = [], StepPace()
+    adjusted, pace = [], StepTimer()
     for part in parts:
         is_waiting = part.status is LagStatus.STALLED and (part.member and part.member.id) in busy
         adjusted.append(replace(part, status=LagStatus.WARNING) if is_waiting else part)

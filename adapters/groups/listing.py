@@ -10,11 +10,11 @@ from typing import TypeVar
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.retries import RetryPolicy
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.groups.availability import FAULT, Availability
+from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui.adapters.groups.jobs import JobKind
-from ktui.adapters.groups.model import GroupListed
+from ktui.adapters.groups.model import GroupListing
 from ktui.adapters.groups.requests.list_groups import list_groups
 
 T = TypeVar("T")
@@ -29,17 +29,17 @@ class GroupLister:
     def __init__(self, pool: LinkPool, snapshot: ClusterSnapshot, *, timeout_s: float) -> None:
         self._client = KafkaClient(pool, timeout_s=timeout_s, retry=RetryPolicy(timeout_s))
         self._snapshot = snapshot
-        self._faults: dict[tuple[str, str], Fault] = {}
+        self._faults: dict[tuple[str, str], ReadFailure] = {}
 
     @property
-    def faults(self) -> tuple[Fault, ...]:
+    def faults(self) -> tuple[ReadFailure, ...]:
         """Return the reads that have failed so far."""
         return tuple(self._faults.values())
 
-    async def list_all(self) -> dict[str, GroupListed]:
+    async def list_all(self) -> dict[str, GroupListing]:
         """Return the groups by name. Failed brokers and offline `__consumer_offsets` partitions go to `faults`."""
         if (fault := Availability(self._snapshot).fault(time.time())) is not None:
-            self._faults[FAULT] = fault
+            self._faults[OFFLINE_FAILURE_KEY] = fault
         brokers = [b.id for b in self._snapshot.brokers if b.state is not BrokerState.MISSING]
         responses = await asyncio.gather(
             *(self._try_request(JobKind.LIST, broker, self._list_broker_groups(broker)) for broker in brokers)
@@ -47,7 +47,7 @@ class GroupLister:
         found = [group for groups in responses if groups is not None for group in groups]
         return {group.name: group for group in sorted(found, key=lambda group: group.name)}
 
-    async def _list_broker_groups(self, broker: int) -> tuple[GroupListed, ...]:
+    async def _list_broker_groups(self, broker: int) -> tuple[GroupListing, ...]:
         return await self._client.on_broker(
             ApiKey.LIST_GROUPS, broker, lambda link: list_groups(link, broker)
         )
@@ -57,7 +57,7 @@ class GroupLister:
         try:
             result = await request
         except AdapterError as error:
-            fault = Fault(kind, f"broker {broker}", str(error), time.time())
+            fault = ReadFailure(kind, f"broker {broker}", str(error), time.time())
             self._faults[fault.what, fault.where] = fault
             return None
         self._clear_fault(kind, broker)

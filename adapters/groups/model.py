@@ -9,7 +9,7 @@ from operator import attrgetter
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.steps import Steps, at_once, portions
+from ktui.adapters.common.steps import Steps, run_steps_sync, step_chunks
 from ktui.frozen import frozen
 
 
@@ -58,12 +58,14 @@ class GroupType(StrEnum):
 
 EMPTY_STATES: Final = frozenset({"Empty", "Dead"})
 """States in which a group has no member."""
-MOVING_STATES: Final = frozenset({"PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling"})
+REBALANCING_STATES: Final = frozenset(
+    {"PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling"}
+)
 """States in which a group is rebalancing."""
 
 
 @frozen
-class GroupListed:
+class GroupListing:
     """A group's entry in its coordinator's ListGroups response."""
 
     name: str
@@ -152,7 +154,7 @@ class LastActive(NamedTuple):
     topics: tuple[str, ...] | None
 
 
-class Pace(NamedTuple):
+class GroupThroughput(NamedTuple):
     """The rates at which records are consumed and produced, in records per second."""
 
     read: float
@@ -160,10 +162,10 @@ class Pace(NamedTuple):
     written: float
 
 
-STILL: Final = Pace(0.0, 0.0)
+NO_THROUGHPUT: Final = GroupThroughput(0.0, 0.0)
 
 
-class Standing(NamedTuple):
+class Stall(NamedTuple):
     """A period in which a partition has unread records but its committed offset does not advance."""
 
     for_s: float
@@ -174,7 +176,7 @@ class Standing(NamedTuple):
     """Whether the start of the stall was observed or is known from the commit log."""
 
 
-LATE_S: Final = 30.0
+NORMAL_TIME_LAG_S: Final = 30.0
 """The time lag that is normal for consumers that commit every 30 seconds."""
 CLOCK_SKEW_S: Final = 5.0
 """The tolerated difference between the clocks of producers, brokers and this machine."""
@@ -185,7 +187,7 @@ NEAR_AGE: Final = 0.8
 
 
 @frozen
-class GroupPart:
+class GroupPartition:
     """The offsets, lag and status of one partition that a group has committed or is assigned."""
 
     topic: str
@@ -207,11 +209,11 @@ class GroupPart:
     """The number of records deleted before the group read them, or None if unknown. They do not count as lag."""
     behind_s: float | None = None
     """The age of the first unread record, 0 if there is none, or None if unknown."""
-    pace: Pace | None = None
+    pace: GroupThroughput | None = None
     """The consume and produce rates, or None if not observed for long enough or the offset was rewound."""
     is_hidden: bool = False
     """Whether the committed offset is hidden because this principal may not describe the topic."""
-    standing: Standing | None = None
+    standing: Stall | None = None
     """The current stall, or None if the offset advances or there is nothing to read."""
     is_behind_at_least: bool = False
     """Whether `behind_s` is only how long the record was seen waiting, because it has no usable timestamp."""
@@ -235,7 +237,7 @@ class GroupPart:
         return self.start > 0 and self.committed - self.start < NEAR_START * (self.end - self.start)
 
 
-class Totals(NamedTuple):
+class LagTotals(NamedTuple):
     """The lag figures aggregated over committed partitions. They become fields of `GroupDetail`."""
 
     lag: int | None = None
@@ -247,24 +249,24 @@ class Totals(NamedTuple):
     is_off_by_one: bool = False
 
 
-class SummedParts(tuple[GroupPart, ...]):
+class PartitionsWithTotals(tuple[GroupPartition, ...]):
     """A tuple of partitions with precomputed totals, since summing a hundred thousand would block the event loop."""
 
-    totals: Totals
+    totals: LagTotals
 
 
-def summed(parts: Iterable[GroupPart]) -> Steps[SummedParts]:
+def with_totals(parts: Iterable[GroupPartition]) -> Steps[PartitionsWithTotals]:
     """Return the partitions together with their lag totals, computed incrementally."""
-    result, totals = SummedParts(parts), []
-    for chunk in portions(result):
+    result, totals = PartitionsWithTotals(parts), []
+    for chunk in step_chunks(result):
         if committed := [part for part in chunk if part.committed is not None]:
             totals.append(_aggregate(committed))
         yield
-    result.totals = _aggregate(totals) if totals else Totals()
+    result.totals = _aggregate(totals) if totals else LagTotals()
     return result
 
 
-Past = tuple[tuple[int, int], ...]
+LagTimeline = tuple[tuple[int, int], ...]
 """Pairs of bucket number and lag, oldest first. Buckets last `PAST_STEP_S` and are numbered from the epoch."""
 PAST_STEP_S: Final = 20
 PAST_STEPS: Final = 30
@@ -277,13 +279,13 @@ class GroupDetail:
     name: str
     seen: GroupDescription | None = None
     """The group's description, or None if it has not been described yet or permission was denied."""
-    parts: tuple[GroupPart, ...] | None = None
+    parts: tuple[GroupPartition, ...] | None = None
     """The partitions, sorted by topic and index, or None if they were not read."""
     reason: str | None = None
     """One sentence that explains why some of the data could not be read."""
     read_at: float | None = None
     """The time of the latest response, in seconds since the epoch."""
-    past: Past = ()
+    past: LagTimeline = ()
     """The observed lag over the last ten minutes."""
     is_partial: bool = False
     """Whether the group has, or may have, offsets on topics that this principal may not describe."""
@@ -311,14 +313,16 @@ class GroupDetail:
 
     def __post_init__(self) -> None:
         parts = self.parts
-        totals = (parts if isinstance(parts, SummedParts) else at_once(summed(parts or ()))).totals
+        totals = (
+            parts if isinstance(parts, PartitionsWithTotals) else run_steps_sync(with_totals(parts or ()))
+        ).totals
         if parts is None or self.is_partial:
-            totals = Totals(lost=None, status=None if totals.status is LagStatus.OK else totals.status)
-        for name, value in zip(Totals._fields, totals, strict=True):
+            totals = LagTotals(lost=None, status=None if totals.status is LagStatus.OK else totals.status)
+        for name, value in zip(LagTotals._fields, totals, strict=True):
             object.__setattr__(self, name, value)
 
     @property
-    def pace(self) -> Pace | None:
+    def pace(self) -> GroupThroughput | None:
         """Return the total consume and produce rates of the committed partitions, or None if any is unknown or
         none exist.
         """
@@ -326,7 +330,7 @@ class GroupDetail:
         known = [pace for pace in paces if pace is not None]
         if not known or len(known) < len(paces):
             return None
-        return Pace(sum(pace.read for pace in known), sum(pace.written for pace in known))
+        return GroupThroughput(sum(pace.read for pace in known), sum(pace.written for pace in known))
 
     @property
     def catch_up_s(self) -> float | None:
@@ -342,14 +346,14 @@ class GroupDetail:
 _STATUS_RANK: Final = {status: number for number, status in enumerate(LagStatus)}
 
 
-def lag_of(parts: Iterable[GroupPart]) -> int | None:
+def total_lag(parts: Iterable[GroupPartition]) -> int | None:
     """Return the total lag of the committed partitions, or None if there are none or any is unknown or beyond
     the end.
     """
-    return at_once(summed(parts)).totals.lag
+    return run_steps_sync(with_totals(parts)).totals.lag
 
 
-def continued(past: Past, now: float, lag: int) -> Past:
+def append_lag_sample(past: LagTimeline, now: float, lag: int) -> LagTimeline:
     """Return the lag timeline with the current lag added and expired entries dropped. `now` is in seconds since
     the epoch.
     """
@@ -357,12 +361,12 @@ def continued(past: Past, now: float, lag: int) -> Past:
     return (*(entry for entry in past if step - PAST_STEPS < entry[0] < step), (step, lag))
 
 
-def _aggregate(items: Sequence[GroupPart] | Sequence[Totals]) -> Totals:
+def _aggregate(items: Sequence[GroupPartition] | Sequence[LagTotals]) -> LagTotals:
     """Combine partitions or subtotals into one set of lag totals."""
-    columns = (list(map(attrgetter(name), items)) for name in Totals._fields)
+    columns = (list(map(attrgetter(name), items)) for name in LagTotals._fields)
     lags, lost, ages, trends, statuses, at_least, off_by_one = columns
     worst = max(set(statuses) - {None}, key=_STATUS_RANK.__getitem__, default=None)
-    return Totals(
+    return LagTotals(
         None if None in lags else sum(lags),
         None if None in lost else sum(lost),
         None if None in ages else max(ages),
@@ -374,7 +378,7 @@ def _aggregate(items: Sequence[GroupPart] | Sequence[Totals]) -> Totals:
 
 
 @frozen(eq=False)
-class TopicReaders:
+class TopicConsumers:
     """The groups found so far that have committed offsets for a topic or members assigned to it."""
 
     topic: str

@@ -9,17 +9,17 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final, Protocol
 
-from ktui.adapters.common.steps import Steps, portions
+from ktui.adapters.common.steps import Steps, step_chunks
 from ktui.adapters.groups.model import CLOCK_SKEW_S
 
-LEAST_PARTITIONS: Final = 2
+MIN_OFF_BY_ONE_PARTITIONS: Final = 2
 """The number of partitions that must stop short of the end.
 
 One proves nothing: its last record may really be the one that the consumer cannot process.
 """
 
 
-class Watched(Protocol):
+class ObservedPartition(Protocol):
     """The interface of a partition whose commits are checked for off-by-one behaviour."""
 
     is_off_by_one: bool
@@ -36,10 +36,10 @@ def was_at_end(committed_at: float, written_at: float) -> bool:
     return written_at > committed_at + CLOCK_SKEW_S
 
 
-def classify(partitions: Collection[Watched]) -> Steps[bool]:
+def detect_off_by_one(partitions: Collection[ObservedPartition]) -> Steps[bool]:
     """Mark all partitions of a group if it is off by one, and return whether its commits are known to reach the end."""
     short_count, is_known = 0, False
-    for chunk in portions(partitions):
+    for chunk in step_chunks(partitions):
         for partition in chunk:
             reaches_end = partition.reaches_end()
             if reaches_end:
@@ -47,8 +47,8 @@ def classify(partitions: Collection[Watched]) -> Steps[bool]:
             short_count += reaches_end is False
             is_known |= partition.is_off_by_one
         yield
-    if is_known or short_count >= LEAST_PARTITIONS:
-        for chunk in portions(partitions):
+    if is_known or short_count >= MIN_OFF_BY_ONE_PARTITIONS:
+        for chunk in step_chunks(partitions):
             for partition in chunk:
                 partition.mark_off_by_one()
             yield

@@ -12,34 +12,42 @@ from dataclasses import replace
 from math import inf
 from typing import Final, NamedTuple, TypeAlias
 
-from ktui.adapters.cluster.health import class_by_numbers
+from ktui.adapters.cluster.health import classify_by_numbers
 from ktui.adapters.cluster.model import Broker, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
-from ktui.adapters.cluster.problems.brokers import AWAY, UNREACHABLE
-from ktui.adapters.cluster.problems.lacking import STOPPED
-from ktui.adapters.cluster.replica_sets import replicas_of
+from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, DOWN_BROKER_KINDS
+from ktui.adapters.cluster.problems.lacking import UNWRITABLE_CLASSES
+from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.judgement import (
     ABANDONED_S,
-    LATE_S,
-    LEFT_S,
-    catches_up,
+    FAR_BEHIND_S,
+    INACTIVE_S,
+    appears_healthy,
+    assigned_partitions,
     has_age,
     has_members,
-    held,
+    is_catching_up,
     is_far_behind,
-    is_manned,
-    is_quiet,
+    is_recently_active,
+    is_stalled_too_long,
     is_still_committed,
-    moving,
-    stands_too_long,
+    progressing_partitions,
     unread_s,
 )
-from ktui.adapters.groups.model import MOVING_STATES, GroupDetail, GroupPart, LagStatus
+from ktui.adapters.groups.model import REBALANCING_STATES, GroupDetail, GroupPartition, LagStatus
 from ktui.adapters.groups.past.partition_of import OFFSETS, partition_of
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
-from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity, key_of
+from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.problems.model import (
+    Problem,
+    ProblemImpact,
+    ProblemKind,
+    ProblemSubject,
+    Severity,
+    SuggestedAction,
+    problem_key,
+)
 from ktui.aliases import method_aliases
 
 RECENT_S: Final = 86_400.0
@@ -60,7 +68,7 @@ class _Assessment(NamedTuple):
 
     detail: GroupDetail
     problems: tuple[Problem, ...] = ()
-    parts: tuple[GroupPart, ...] = ()
+    parts: tuple[GroupPartition, ...] = ()
 
 
 class _ExplainedAssessment(NamedTuple):
@@ -84,15 +92,15 @@ class GroupProblems:
         """Whether no problem can be hidden by missing data. This is also true if groups are not monitored."""
         self._has_seen_all = False
         """Whether every group has been read at some point. A new group is polled within a minute."""
-        self._view: GroupsView | None = None
+        self._view: GroupsSnapshot | None = None
         self._causes: tuple[list[Broker], Connectors, bool] = ([], {}, False)
         self._problems: list[Problem] = []
 
     def detect(
-        self, view: GroupsView, snapshot: ClusterSnapshot, connectors: Connectors | None = None
+        self, view: GroupsSnapshot, snapshot: ClusterSnapshot, connectors: Connectors | None = None
     ) -> list[Problem]:
         """Return the current problems of all groups, linked to their possible causes, and update `is_known`."""
-        unavailable = [broker for broker in snapshot.brokers if broker.state in AWAY]
+        unavailable = [broker for broker in snapshot.brokers if broker.state in DOWN_BROKER_KINDS]
         keys, is_offline = connectors or {}, bool(Availability(snapshot).offline)
         if view is self._view and (unavailable, keys, is_offline) == self._causes:
             return self._problems
@@ -104,7 +112,7 @@ class GroupProblems:
             entry = before.get(name)
             if entry is None or entry.found.detail is not detail:
                 self.judged += 1
-                entry = _ExplainedAssessment(judged(detail, entry and entry.found, view.watched_s))
+                entry = _ExplainedAssessment(assess_group(detail, entry and entry.found, view.watched_s))
             self._assessments[name] = _update_causes(entry, snapshot, unavailable, keys.get(name, ()))
         self.is_known = view is EMPTY_GROUPS or (self._has_complete_data(view) and not is_offline)
         self._problems = [problem for entry in self._assessments.values() for problem in entry.problems]
@@ -113,7 +121,7 @@ class GroupProblems:
         )
         return self._problems
 
-    def _has_complete_data(self, view: GroupsView) -> bool:
+    def _has_complete_data(self, view: GroupsSnapshot) -> bool:
         """Return whether all groups have been read well enough to rule out hidden problems."""
         self._has_seen_all = view.is_listed and (self._has_seen_all or len(view.details) >= len(view.by_name))
         is_incomplete = not self._has_seen_all or bool(view.stale_coordinators or view.offline)
@@ -122,19 +130,19 @@ class GroupProblems:
         )
 
 
-def _may_hide_problem(detail: GroupDetail, view: GroupsView) -> bool:
+def _may_hide_problem(detail: GroupDetail, view: GroupsSnapshot) -> bool:
     """Return whether missing data could hide a problem with the group. A short observation cannot reveal everything."""
     is_unread = detail.is_partial or (detail.parts is None and detail.reason is not None)
     # Until the time lag is known, the group may be an hour behind.
     is_aged = (
         has_age(detail) or is_far_behind(detail) or (detail.behind_s is not None and view.watched_s is None)
     )
-    lacks_age = is_manned(detail) and not is_aged and detail.status in (None, LagStatus.OK)
+    lacks_age = is_recently_active(detail) and not is_aged and detail.status in (None, LagStatus.OK)
     is_unjudged = lacks_age or (view.watched_s is not None and detail.status is None)
     return is_unread or (is_unjudged and bool(detail.lag))
 
 
-def judged(
+def assess_group(
     detail: GroupDetail, before: _Assessment | None = None, watched_s: float | None = None
 ) -> _Assessment:
     """Return the problems of one group, and the partitions that show them.
@@ -144,15 +152,15 @@ def judged(
     if stopped := tuple(_stopped_consumer_problems(detail)):
         return _Assessment(detail, stopped, tuple(_lagging_partitions(detail)))
     if not _is_membership_settled(detail):
-        carried, parts = _carry_over_problems(detail, before), moving(detail)
+        carried, parts = _carry_over_problems(detail, before), progressing_partitions(detail)
         return (
             carried if carried.problems else _assessments(_lag_problems(detail, parts), detail, parts, before)
         )
-    parts = held(detail)
+    parts = assigned_partitions(detail)
     if not parts:
         abandoned = [part for part in detail.parts or () if part.status is LagStatus.STOPPED]
         return _Assessment(detail, tuple(_abandoned_group_problems(detail, abandoned)), tuple(abandoned))
-    stalled = [part for part in parts if stands_too_long(part, detail, watched_s)]
+    stalled = [part for part in parts if is_stalled_too_long(part, detail, watched_s)]
     found = [
         *_lost_record_problems(detail, parts),
         *(list(_stall_problems(detail, stalled)) or _lag_problems(detail, parts)),
@@ -161,7 +169,10 @@ def judged(
 
 
 def _assessments(
-    problems: Iterable[Problem], detail: GroupDetail, parts: Sequence[GroupPart], before: _Assessment | None
+    problems: Iterable[Problem],
+    detail: GroupDetail,
+    parts: Sequence[GroupPartition],
+    before: _Assessment | None,
 ) -> _Assessment:
     """Build an assessment in which ongoing problems keep their earliest start time."""
     known = {} if before is None else {problem.kind: problem.since for problem in before.problems}
@@ -173,17 +184,17 @@ def _can_skip(detail: GroupDetail) -> bool:
     """Return whether the group needs no assessment because it appears healthy or has no data."""
     if detail.read_at is None or not detail.parts:
         return True
-    return is_quiet(detail) and not detail.lost and not is_far_behind(detail)
+    return appears_healthy(detail) and not detail.lost and not is_far_behind(detail)
 
 
 def _is_membership_settled(detail: GroupDetail) -> bool:
     """Return whether the group's membership is stable, or its members are not expected to return."""
     description = detail.seen
-    if not is_manned(detail):
+    if not is_recently_active(detail):
         return True
     if description is None:
         return detail.reason is not None and detail.manned_at == detail.read_at
-    return description.is_live and description.state not in MOVING_STATES
+    return description.is_live and description.state not in REBALANCING_STATES
 
 
 def _carry_over_problems(detail: GroupDetail, before: _Assessment | None) -> _Assessment:
@@ -205,13 +216,13 @@ def _with_earliest_start(problem: Problem, known: float | None) -> Problem:
 # Problem kinds
 
 
-def _stall_problems(detail: GroupDetail, stalled: Sequence[GroupPart]) -> Iterator[Problem]:
+def _stall_problems(detail: GroupDetail, stalled: Sequence[GroupPartition]) -> Iterator[Problem]:
     """Yield a stuck-group problem and an open-transaction problem for the stalled partitions, as applicable."""
     stuck = [part for part in stalled if part.status in _STUCK]
     for kind, severity, parts in (
-        (Kind.GROUP_STUCK, _severity(stuck), stuck),
+        (ProblemKind.GROUP_STUCK, _severity(stuck), stuck),
         (
-            Kind.OPEN_TRANSACTION,
+            ProblemKind.OPEN_TRANSACTION,
             Severity.AMBER,
             [part for part in stalled if part.status is LagStatus.OPEN_TRANSACTION],
         ),
@@ -220,47 +231,50 @@ def _stall_problems(detail: GroupDetail, stalled: Sequence[GroupPart]) -> Iterat
             yield _build_problem(kind, severity, detail, _stalled_since(detail, parts))
 
 
-def _severity(parts: Sequence[GroupPart]) -> Severity:
+def _severity(parts: Sequence[GroupPartition]) -> Severity:
     """Return a warning if every partition may be fully consumed by an off-by-one consumer, and critical otherwise."""
     return Severity.AMBER if all(part.is_off_by_one is None for part in parts) else Severity.RED
 
 
 def _off_by_one_problem(group: str) -> Problem:
     """Return the note that a group commits one offset too low."""
-    return Problem(Kind.GROUP_OFF_BY_ONE, About(group=group), Severity.NOTE)
+    return Problem(ProblemKind.GROUP_OFF_BY_ONE, ProblemSubject(group=group), Severity.NOTE)
 
 
-def _lost_record_problems(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem]:
+def _lost_record_problems(detail: GroupDetail, parts: Sequence[GroupPartition]) -> Iterator[Problem]:
     """Yield a problem if retention deleted unread records in any of these partitions."""
     affected = [part for part in parts if part.lost]
     if affected:
         lost = sum(part.lost or 0 for part in affected)
         name = detail.name
-        causes = tuple(key_of(kind, About(group=name)) for kind in (Kind.GROUP_STUCK, Kind.GROUP_BEHIND))
+        causes = tuple(
+            problem_key(kind, ProblemSubject(group=name))
+            for kind in (ProblemKind.GROUP_STUCK, ProblemKind.GROUP_BEHIND)
+        )
         problem = _build_problem(
-            Kind.GROUP_LOSING_RECORDS, _severity(affected), detail, _stalled_since(detail, affected)
+            ProblemKind.GROUP_LOSING_RECORDS, _severity(affected), detail, _stalled_since(detail, affected)
         )
         yield replace(problem, effect=replace(problem.effect, lost=lost), may_follow_from=causes)
 
 
-def _lag_problems(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem]:
+def _lag_problems(detail: GroupDetail, parts: Sequence[GroupPartition]) -> Iterator[Problem]:
     """Yield a warning if the partitions are far behind and the group is not catching up."""
     time_lag_s = max((part.behind_s or 0.0 for part in parts), default=0.0)
-    if time_lag_s >= LATE_S and not catches_up(detail):
+    if time_lag_s >= FAR_BEHIND_S and not is_catching_up(detail):
         since = detail.behind_since or (detail.read_at or 0.0) - time_lag_s
-        problem = _build_problem(Kind.GROUP_BEHIND, Severity.AMBER, detail, since)
+        problem = _build_problem(ProblemKind.GROUP_BEHIND, Severity.AMBER, detail, since)
         minutes = time_lag_s // _MINUTE_S * _MINUTE_S
         yield replace(problem, effect=replace(problem.effect, behind_s=minutes))
 
 
-def _abandoned_group_problems(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem]:
+def _abandoned_group_problems(detail: GroupDetail, parts: Sequence[GroupPartition]) -> Iterator[Problem]:
     """Yield a note for a group whose partitions are no longer consumed.
 
     The age of its next record does not show when it stopped.
     """
-    if max(map(unread_s, parts), default=0.0) >= LEFT_S:
+    if max(map(unread_s, parts), default=0.0) >= INACTIVE_S:
         since = None if has_members(detail) else detail.manned_at or detail.stopped_at
-        yield _build_problem(Kind.GROUP_BEHIND, Severity.NOTE, detail, since)
+        yield _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since)
 
 
 def _stopped_consumer_problems(detail: GroupDetail) -> Iterator[Problem]:
@@ -268,13 +282,13 @@ def _stopped_consumer_problems(detail: GroupDetail) -> Iterator[Problem]:
     since, was_seen = detail.manned_at or detail.stopped_at, detail.manned_at is not None
     if since is None or has_members(detail):
         return
-    if not LATE_S <= (detail.read_at or 0.0) - since < (ABANDONED_S if was_seen else RECENT_S):
+    if not FAR_BEHIND_S <= (detail.read_at or 0.0) - since < (ABANDONED_S if was_seen else RECENT_S):
         return
     parts = _lagging_partitions(detail)
     stopped = (part for part in parts if part.status is LagStatus.STOPPED and not is_still_committed(part))
-    lagging = [part for part in stopped if unread_s(part) >= LATE_S]
+    lagging = [part for part in stopped if unread_s(part) >= FAR_BEHIND_S]
     if lagging and was_seen:
-        problem = _build_problem(Kind.GROUP_BEHIND, _severity(lagging), detail, since)
+        problem = _build_problem(ProblemKind.GROUP_BEHIND, _severity(lagging), detail, since)
         minutes = max(map(unread_s, lagging)) // _MINUTE_S * _MINUTE_S
         yield replace(problem, effect=replace(problem.effect, behind_s=minutes, members=0))
     # The loss gets its own alert: it is new harm, and usually comes days after the first one.
@@ -282,7 +296,7 @@ def _stopped_consumer_problems(detail: GroupDetail) -> Iterator[Problem]:
         yield replace(problem, since=None, may_follow_from=())
 
 
-def _lagging_partitions(detail: GroupDetail) -> Sequence[GroupPart]:
+def _lagging_partitions(detail: GroupDetail) -> Sequence[GroupPartition]:
     """Return the partitions with lag or lost records, except on topics that the group had stopped reading."""
     topics = detail.assigned_topics
     return [
@@ -292,14 +306,16 @@ def _lagging_partitions(detail: GroupDetail) -> Sequence[GroupPart]:
     ]
 
 
-def _build_problem(kind: Kind, severity: Severity, detail: GroupDetail, since: float | None) -> Problem:
+def _build_problem(
+    kind: ProblemKind, severity: Severity, detail: GroupDetail, since: float | None
+) -> Problem:
     """Build a problem about the group, with its lag and lag growth as the effect."""
     growth = None if detail.trend is None else round(detail.trend, 1)
-    effect = Effect(records=detail.lag, growth=growth)
-    return Problem(kind, About(group=detail.name), severity, since, effect, Act.WHY)
+    effect = ProblemImpact(records=detail.lag, growth=growth)
+    return Problem(kind, ProblemSubject(group=detail.name), severity, since, effect, SuggestedAction.WHY)
 
 
-def _stalled_since(detail: GroupDetail, parts: Sequence[GroupPart]) -> float | None:
+def _stalled_since(detail: GroupDetail, parts: Sequence[GroupPartition]) -> float | None:
     """Return when the longest stall among these partitions began, or None if unknown.
 
     This uses the last commit if it is known, and otherwise the age of the first unread record.
@@ -345,8 +361,12 @@ def _with_causes(
 ) -> tuple[Problem, ...]:
     """Return the group's problems with the keys of related broker and connector problems in `may_follow_from`."""
     needed = _blocking_brokers(found, snapshot) if gone else frozenset()
-    brokers = (key_of(AWAY[broker.state], About(broker=broker.id)) for broker in gone if broker.id in needed)
-    causes = (UNREACHABLE, *brokers, *connectors)
+    brokers = (
+        problem_key(DOWN_BROKER_KINDS[broker.state], ProblemSubject(broker=broker.id))
+        for broker in gone
+        if broker.id in needed
+    )
+    causes = (CLUSTER_UNREACHABLE_KEY, *brokers, *connectors)
     return tuple(
         replace(problem, may_follow_from=(*causes, *problem.may_follow_from)) for problem in found.problems
     )
@@ -368,7 +388,7 @@ def _blocking_brokers(found: _Assessment, snapshot: ClusterSnapshot) -> frozense
         topic = snapshot.topics.get(name)
         if topic is not None:
             replica_sets.update(_unavailable_replica_sets(topic, indexes))
-    return frozenset(broker for number in replica_sets for broker in replicas_of(number))
+    return frozenset(broker for number in replica_sets for broker in lookup_replicas(number))
 
 
 def _unavailable_replica_sets(topic: Topic, indexes: Collection[int]) -> Iterator[int]:
@@ -380,5 +400,5 @@ def _unavailable_replica_sets(topic: Topic, indexes: Collection[int]) -> Iterato
     for index in indexes:
         if index < len(replicas):
             state = (leaders[index], replicas[index], in_sync[index])
-            if class_by_numbers(*state, settings.min_isr, settings.is_strict) in STOPPED:
+            if classify_by_numbers(*state, settings.min_isr, settings.is_strict) in UNWRITABLE_CLASSES:
                 yield replicas[index]

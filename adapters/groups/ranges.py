@@ -10,13 +10,13 @@ from math import inf
 from typing import Any, Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.steps import StepPace, Steps, portions
+from ktui.adapters.common.steps import Steps, StepTimer, step_chunks
 
-WATCHED_S: Final = 600.0
+END_HISTORY_S: Final = 600.0
 """The time for which past end offsets are retained."""
 
 
-class Written(NamedTuple):
+class WriteTimeEstimate(NamedTuple):
     """An estimate of when a record was written, as a `time.monotonic()` value."""
 
     at: float
@@ -44,16 +44,16 @@ class EndTimes:
             del ends[:], ats[:]
         ends.append(end)
         ats.append(at)
-        while len(ats) > 2 and at - ats[1] > WATCHED_S:
+        while len(ats) > 2 and at - ats[1] > END_HISTORY_S:
             del ends[0], ats[0]
 
-    def written(self, offset: int) -> Written | None:
+    def written(self, offset: int) -> WriteTimeEstimate | None:
         """Estimate when the offset was written, or return None if it is outside the observed range."""
         after = bisect_right(self._ends, offset)
         if not 0 < after < len(self._ends):
             return None
         (first, last), (since, until) = self._ends[after - 1 : after + 1], self._ats[after - 1 : after + 1]
-        return Written(since + (offset - first) / (last - first) * (until - since), until - since)
+        return WriteTimeEstimate(since + (offset - first) / (last - first) * (until - since), until - since)
 
     def seen_at(self, offset: int) -> float:
         """Return a time at which the offset already existed, or infinity."""
@@ -61,7 +61,7 @@ class EndTimes:
         return self._ats[after] if after < len(self._ats) else inf
 
 
-class Ranges:
+class OffsetRangeCache:
     """A cache of the start and end offsets of all queried partitions.
 
     A start offset is retained when it is not queried again, because it can only grow.
@@ -79,11 +79,11 @@ class Ranges:
         asked: Iterable[TopicPartition],
     ) -> Steps[None]:
         """Store new start and end offsets. A partition in `asked` but not in `ends` loses its end offset."""
-        for keys in portions(asked):
+        for keys in step_chunks(asked):
             for key in filterfalse(ends.__contains__, keys):
                 self.ends.pop(key, None)
             yield
-        pace = StepPace()
+        pace = StepTimer()
         for key, (end, at) in ends.items():
             if self.starts.get(key, 0) > end:
                 del self.starts[key]  # The topic was recreated.
@@ -92,7 +92,7 @@ class Ranges:
             if pace.is_over():
                 yield
                 pace.restart()
-        for chunk in portions(starts.items()):
+        for chunk in step_chunks(starts.items()):
             self.starts.update(chunk)
             yield
 
@@ -111,7 +111,7 @@ class Ranges:
         """Discard the history of end offsets."""
         self._times.clear()
 
-    def written(self, key: TopicPartition, offset: int) -> Written | None:
+    def written(self, key: TopicPartition, offset: int) -> WriteTimeEstimate | None:
         """Estimate when the record at the offset was written, or return None if the partition was not observed then."""
         times = self._times.get(key)
         return None if times is None else times.written(offset)
@@ -124,7 +124,7 @@ class Ranges:
 
 def keep_only(table: dict[TopicPartition, Any], keys: Collection[TopicPartition]) -> Steps[None]:
     """Delete all entries of `table` except `keys`, incrementally."""
-    for chunk in portions(list(table)):
+    for chunk in step_chunks(list(table)):
         for key in filterfalse(keys.__contains__, chunk):
             del table[key]
         yield

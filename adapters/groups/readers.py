@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from ktui.adapters.groups.model import TopicReaders
+from ktui.adapters.groups.model import TopicConsumers
 from ktui.aliases import method_aliases
 
 
 @method_aliases(told="result")
-class ReadersSoFar:
+class TopicConsumerSearch:
     """The progress of a search for the groups that consume a topic.
 
     Groups are reported as soon as they are found. Results of an earlier pass remain until their coordinator has
@@ -59,7 +59,7 @@ class ReadersSoFar:
             others.discard(broker)
         self._complete.add(broker)
 
-    def result(self, groups_by_broker: Mapping[int, int]) -> TopicReaders:
+    def result(self, groups_by_broker: Mapping[int, int]) -> TopicConsumers:
         """Return the consumers found so far, with the progress. `groups_by_broker` holds each broker's group count."""
         self._drop_departed_brokers(groups_by_broker.keys())
         total = sum(groups_by_broker.values())
@@ -70,4 +70,4 @@ class ReadersSoFar:
         names = frozenset().union(*self._found.values(), *self._previous.values())
         reasons = tuple(dict.fromkeys(reason for reason in self._reasons.values() if reason))
         is_complete = groups_by_broker.keys() <= self._complete
-        return TopicReaders(self.topic, names, min(checked, total), total, is_complete, reasons)
+        return TopicConsumers(self.topic, names, min(checked, total), total, is_complete, reasons)

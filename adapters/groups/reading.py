@@ -10,8 +10,8 @@ from typing import Final, TypeVar
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.errors import AdapterError, NotSupported, RequestError
-from ktui.adapters.groups.model import EMPTY_STATES, GroupDescription, GroupListed, GroupType, Member
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
+from ktui.adapters.groups.model import EMPTY_STATES, GroupDescription, GroupListing, GroupType, Member
 from ktui.adapters.groups.past.partition_of import OFFSETS
 from ktui.adapters.groups.requests.describe_groups import describe_groups
 from ktui.adapters.groups.requests.group_offsets import (
@@ -24,7 +24,7 @@ from ktui.frozen import frozen
 
 T = TypeVar("T")
 
-AT_ONCE: Final = 100
+GROUPS_PER_REQUEST: Final = 100
 """The maximum number of groups in one request."""
 _GROUPS_PER_DESCRIBE: Final = 25
 """The maximum number of groups described in one request.
@@ -35,7 +35,7 @@ _MAX_NAMED_TOPICS: Final = 3
 
 
 @frozen
-class GroupTold:
+class GroupReport:
     """A coordinator's report on one group: its description and committed offsets, as far as permissions allow."""
 
     seen: GroupDescription | None
@@ -59,8 +59,8 @@ def batches(items: Sequence[T], size: int) -> Iterable[Sequence[T]]:
 
 
 async def read_groups(
-    link: Link, groups: Iterable[GroupListed], topics: TopicMap | None = None, *, with_members: bool = True
-) -> dict[str, GroupTold]:
+    link: Link, groups: Iterable[GroupListing], topics: TopicMap | None = None, *, with_members: bool = True
+) -> dict[str, GroupReport]:
     """Read the members and committed offsets of one coordinator's groups.
 
     `topics` holds the cluster's topics, which are used to work out the assignments of streams groups. Raises
@@ -69,19 +69,19 @@ async def read_groups(
     by_type: defaultdict[GroupType | None, list[str]] = defaultdict(list)
     for group in groups:
         by_type[group.type].append(group.name)
-    reports: dict[str, GroupTold] = {}
+    reports: dict[str, GroupReport] = {}
     for kind, names in by_type.items():
         if kind is None:
-            reports |= {name: GroupTold(None, None, "unsupported group type") for name in names}
+            reports |= {name: GroupReport(None, None, "unsupported group type") for name in names}
             continue
-        for batch in batches(names, AT_ONCE):
+        for batch in batches(names, GROUPS_PER_REQUEST):
             reports |= await _read_batch(link, kind, batch, with_members=with_members)
         if kind is GroupType.STREAMS and topics is not None:
             reports |= {name: _without_nonexistent_partitions(reports[name], topics) for name in names}
     return reports
 
 
-def _without_nonexistent_partitions(report: GroupTold, topics: TopicMap) -> GroupTold:
+def _without_nonexistent_partitions(report: GroupReport, topics: TopicMap) -> GroupReport:
     """Remove partitions that do not exist from the members' assignments.
 
     A Kafka Streams subtopology has as many tasks as its largest source topic has partitions, so some tasks read
@@ -111,23 +111,23 @@ def _without_nonexistent_partitions(report: GroupTold, topics: TopicMap) -> Grou
 
 async def _read_batch(
     link: Link, kind: GroupType, names: Sequence[str], *, with_members: bool
-) -> dict[str, GroupTold]:
+) -> dict[str, GroupReport]:
     """Read the offsets, and optionally the members, of a batch of groups of one type."""
-    described: dict[str, GroupDescription | RequestError | NotSupported]
+    described: dict[str, GroupDescription | RequestError | NotSupportedError]
     try:
         described = {}
         for batch in batches(names, _GROUPS_PER_DESCRIBE) if with_members else ():
             described |= await describe_groups(link, kind, batch)
-    except NotSupported as error:
+    except NotSupportedError as error:
         described = dict.fromkeys(names, error)
-    offsets = await offsets_of(link, kind, names)
+    offsets = await fetch_group_offsets(link, kind, names)
     reports = {name: _build_report(described.get(name), offsets.get(name)) for name in names}
     return await _mark_hidden_topics(link, kind, reports)
 
 
 async def _mark_hidden_topics(
-    link: Link, kind: GroupType, reports: Mapping[str, GroupTold]
-) -> dict[str, GroupTold]:
+    link: Link, kind: GroupType, reports: Mapping[str, GroupReport]
+) -> dict[str, GroupReport]:
     """Mark the reports whose offsets are hidden by topic ACLs.
 
     Offsets omitted from a response look as if they were never committed, so the coordinator is queried by topic
@@ -141,7 +141,7 @@ async def _mark_hidden_topics(
         return dict(reports)
     try:
         hidden = await hidden_topics(link, kind, next(iter(candidates)), sorted(topics))
-    except NotSupported:
+    except NotSupportedError:
         hidden = frozenset()
     return {
         name: _mark_partial(report, candidates.get(name, frozenset()) & hidden)
@@ -149,7 +149,7 @@ async def _mark_hidden_topics(
     }
 
 
-def _topics_to_probe(report: GroupTold) -> frozenset[str]:
+def _topics_to_probe(report: GroupReport) -> frozenset[str]:
     """Return the assigned topics that have no committed offsets.
 
     For a group with neither assignments nor offsets, return a topic that is sure to exist.
@@ -161,7 +161,7 @@ def _topics_to_probe(report: GroupTold) -> frozenset[str]:
     return frozenset(assigned - committed if assigned or committed else {OFFSETS})
 
 
-def _mark_partial(report: GroupTold, hidden: frozenset[str]) -> GroupTold:
+def _mark_partial(report: GroupReport, hidden: frozenset[str]) -> GroupReport:
     """Return the report marked as partial, with a reason, if any topics are hidden."""
     if not hidden:
         return report
@@ -175,9 +175,9 @@ def _mark_partial(report: GroupTold, hidden: frozenset[str]) -> GroupTold:
     return replace(report, hidden=hidden, is_partial=True, reason=report.reason or reason)
 
 
-async def offsets_of(
+async def fetch_group_offsets(
     link: Link, kind: GroupType, names: Sequence[str], parts: Mapping[str, Sequence[int]] | None = None
-) -> Mapping[str, CommittedOffsets | RequestError | NotSupported]:
+) -> Mapping[str, CommittedOffsets | RequestError | NotSupportedError]:
     """Fetch the committed offsets of these groups, or an error for each.
 
     `parts` limits the partitions, except for share groups, which always return all of them.
@@ -186,16 +186,16 @@ async def offsets_of(
         if kind is GroupType.SHARE:
             return await fetch_share_offsets(link, names)
         return await fetch_offsets(link, names, parts)
-    except NotSupported as error:
+    except NotSupportedError as error:
         return dict.fromkeys(names, error)
 
 
 def _build_report(
     description: GroupDescription | AdapterError | None, offsets: CommittedOffsets | AdapterError | None
-) -> GroupTold:
+) -> GroupReport:
     """Combine a group's description and offsets, either of which may be an error, into one report."""
     errors = [error for error in (description, offsets) if isinstance(error, AdapterError)]
-    return GroupTold(
+    return GroupReport(
         description if isinstance(description, GroupDescription) else None,
         offsets if isinstance(offsets, dict) else None,
         str(errors[0]) if errors else None,
@@ -205,8 +205,8 @@ def _build_report(
     )
 
 
-async def readers_among(
-    link: Link, groups: Sequence[GroupListed], topic: str, indexes: Sequence[int]
+async def find_topic_consumers(
+    link: Link, groups: Sequence[GroupListing], topic: str, indexes: Sequence[int]
 ) -> tuple[set[str], str | None]:
     """Return which of one coordinator's groups consume the topic, and the reason if any could not be checked."""
     found: set[str] = set()
@@ -215,7 +215,7 @@ async def readers_among(
         names = [group.name for group in groups if group.type is kind]
         if not names:
             continue
-        for name, result in (await offsets_of(link, kind, names, {topic: indexes})).items():
+        for name, result in (await fetch_group_offsets(link, kind, names, {topic: indexes})).items():
             if isinstance(result, AdapterError):
                 reason = str(result)
             elif any(key[0] == topic for key in result):
@@ -230,7 +230,7 @@ async def _groups_assigned_to(link: Link, kind: GroupType, names: Sequence[str],
     """Return the names of the groups that have a member assigned to the topic."""
     try:
         described = await describe_groups(link, kind, names)
-    except NotSupported:
+    except NotSupportedError:
         return set()
     return {
         n

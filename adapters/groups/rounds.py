@@ -7,16 +7,16 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable
 from typing import Final
 
-from ktui.adapters.groups.model import GroupListed
-from ktui.adapters.groups.reading import AT_ONCE
+from ktui.adapters.groups.model import GroupListing
+from ktui.adapters.groups.reading import GROUPS_PER_REQUEST
 
 START_S: Final = 15.0
 """The delay before background polling starts, so that the first screens load first."""
-ROUND_S: Final = 60.0
+MAX_CYCLE_S: Final = 60.0
 """The target length of a poll cycle when there are many partitions."""
-LEAST_ROUND_S: Final = 20.0
+MIN_CYCLE_S: Final = 20.0
 """The length of a poll cycle when there are few partitions."""
-LATE_ROUND_S: Final = 10.0
+PRIORITY_CYCLE_S: Final = 10.0
 """The length of a poll cycle for lagging or new groups, so that stuck ones are detected soon."""
 PARTITIONS_PER_S: Final = 250.0
 """The polling rate limit. Each partition costs about 70 bytes, and over 15,000 take more than a minute."""
@@ -24,7 +24,7 @@ _AVERAGE_PARTITIONS_PER_S: Final = 170.0
 """The average polling rate that sets the cycle length, between `MIN_CYCLE_S` and `MAX_CYCLE_S`."""
 
 
-class Rounds:
+class GroupPollSchedule:
     """A schedule that polls each group once per cycle, in batches from one coordinator at a time.
 
     A cycle lasts between `least_s` and `MAX_CYCLE_S`.
@@ -36,15 +36,15 @@ class Rounds:
         """The number of partitions queried in this cycle."""
         self.lasts_s = self.least_s = least_s
         self._ends_at = 0.0
-        self._remaining: dict[int, list[GroupListed]] = {}
+        self._remaining: dict[int, list[GroupListing]] = {}
 
     def next(
         self,
-        groups: Iterable[GroupListed],
+        groups: Iterable[GroupListing],
         shown: Collection[str],
         is_free: Callable[[int], bool],
         pace: float,
-    ) -> list[GroupListed]:
+    ) -> list[GroupListing]:
         """Return the next batch of groups from an idle coordinator, or an empty list if none is due.
 
         Groups in `shown` are skipped, because they are polled separately.
@@ -55,12 +55,12 @@ class Rounds:
         if not self._remaining:
             if now < self._ends_at:
                 return []
-            by_coordinator: defaultdict[int, list[GroupListed]] = defaultdict(list)
+            by_coordinator: defaultdict[int, list[GroupListing]] = defaultdict(list)
             for group in groups:
                 by_coordinator[group.coordinator].append(group)
             if not by_coordinator:
                 return []
-            self.lasts_s = max(self.least_s, min(ROUND_S, self.asked / _AVERAGE_PARTITIONS_PER_S))
+            self.lasts_s = max(self.least_s, min(MAX_CYCLE_S, self.asked / _AVERAGE_PARTITIONS_PER_S))
             self._remaining, self._ends_at, self.asked = (
                 dict(by_coordinator),
                 now + self.lasts_s * max(1.0, pace),
@@ -69,7 +69,10 @@ class Rounds:
         broker = next(filter(is_free, self._remaining), None)
         if broker is None:
             return []
-        batch, rest = self._remaining[broker][:AT_ONCE], self._remaining[broker][AT_ONCE:]
+        batch, rest = (
+            self._remaining[broker][:GROUPS_PER_REQUEST],
+            self._remaining[broker][GROUPS_PER_REQUEST:],
+        )
         self._remaining[broker] = rest
         if not rest:
             del self._remaining[broker]

@@ -12,7 +12,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.batches.plain_records import plain_records
+from ktui.adapters.client.batches.plain_records import read_plain_records
 from ktui.adapters.client.batches.walk import HEADER_BYTES, RecordBatch
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.protocol.compression import decompress
@@ -22,7 +22,7 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
-    NotSupported,
+    NotSupportedError,
     ProtocolError,
     RequestError,
 )
@@ -45,7 +45,7 @@ class FirstRecord(NamedTuple):
         return self.stable is None
 
 
-Found = dict[PartitionOffset, FirstRecord]
+FirstRecords = dict[PartitionOffset, FirstRecord]
 
 _PARTITION_BYTES: Final = 2_048
 """The fetch size for each partition after the first. It fits small batches and wastes little on large ones."""
@@ -64,12 +64,12 @@ _RESPONSE_BYTES: Final = 1 << 20
 
 async def read_first_records(
     client: KafkaClient, topics: TopicMap, places: Iterable[PartitionOffset]
-) -> Found:
+) -> FirstRecords:
     """Return the first record at each offset, and omit the partitions that cannot be read now.
 
     Raises AdapterError if a leader does not respond, or if a quota prevents reading anything.
     """
-    pending, found = list(places), Found()
+    pending, found = list(places), FirstRecords()
     try:
         for start in range(0, len(pending), _OFFSETS_PER_CHUNK):
             await _read_into(found, client, topics, pending[start : start + _OFFSETS_PER_CHUNK])
@@ -80,7 +80,7 @@ async def read_first_records(
 
 
 async def _read_into(
-    found: Found, client: KafkaClient, topics: TopicMap, positions: Sequence[PartitionOffset]
+    found: FirstRecords, client: KafkaClient, topics: TopicMap, positions: Sequence[PartitionOffset]
 ) -> None:
     """Fetch the first record at each position, with any follow-up fetches, and add the results to `found`."""
     requests = [
@@ -135,7 +135,7 @@ def _split_into_requests(positions: Sequence[PartitionOffset]) -> Iterable[Seque
 
 
 async def _fetch_first_records(
-    client: KafkaClient, request: _FetchRequest, found: Found
+    client: KafkaClient, request: _FetchRequest, found: FirstRecords
 ) -> list[_FetchRequest]:
     """Add the results of one fetch to `found`, and return the fetches that must follow."""
     topic, offsets, committed, ahead = request
@@ -156,7 +156,7 @@ async def _fetch_first_records(
             raise part
         try:
             record = _find_first_record(part.data, part.visible, position.offset)
-        except (ProtocolError, NotSupported):
+        except (ProtocolError, NotSupportedError):
             found[position] = FirstRecord(position.offset, None, part.header.last_stable)
             continue
         if (
@@ -206,10 +206,12 @@ def _iter_offsets_and_timestamps(data: bytes, batch: RecordBatch) -> Iterator[tu
     """Iterate lazily over the offsets and timestamps of a batch's records. Usually only the first is needed."""
     if batch.magic < 2:
         # Imported lazily: the reader is slow to load, and legacy batches are rare.
-        from ktui.adapters.client.batches.compiled_reader import chunks_of
+        from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
 
-        return ((record.offset, record.timestamp) for chunk in chunks_of(data, batch) for record in chunk)
+        return (
+            (record.offset, record.timestamp) for chunk in iter_record_chunks(data, batch) for record in chunk
+        )
     body_at = batch.start + HEADER_BYTES
     body = memoryview(data)[body_at : batch.end]
     plain = data[batch.start : body_at] + (decompress(batch.codec, body) if batch.codec else body)
-    return ((record.offset, record.timestamp) for record in plain_records(plain, batch))
+    return ((record.offset, record.timestamp) for record in read_plain_records(plain, batch))

@@ -6,13 +6,13 @@ from collections.abc import Mapping
 from dataclasses import field
 from typing import Final
 
-from ktui.adapters.cluster.model import Fault
-from ktui.adapters.groups.model import GroupDetail, GroupListed, TopicReaders
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.groups.model import GroupDetail, GroupListing, TopicConsumers
 from ktui.frozen import frozen
 
 
 @frozen
-class Wanted:
+class GroupInterest:
     """The group data that is visible on screen and should be polled with priority."""
 
     has_list: bool = False
@@ -27,11 +27,11 @@ class Wanted:
         return not (self.has_list or self.groups or self.topic)
 
 
-NOTHING: Final = Wanted()
+NO_INTEREST: Final = GroupInterest()
 
 
 @frozen(eq=False)
-class GroupsView:
+class GroupsSnapshot:
     """An immutable snapshot of all known consumer groups.
 
     Snapshots are compared by identity, and a new one is created only when something changes.
@@ -40,12 +40,12 @@ class GroupsView:
     revision: int = 0
     is_listed: bool = False
     """Whether every broker has listed its groups or failed to respond."""
-    listed: tuple[GroupListed, ...] = ()
+    listed: tuple[GroupListing, ...] = ()
     """All groups, sorted by name."""
-    by_name: Mapping[str, GroupListed] = field(default_factory=dict)
+    by_name: Mapping[str, GroupListing] = field(default_factory=dict)
     details: Mapping[str, GroupDetail] = field(default_factory=dict)
-    readers: TopicReaders | None = None
-    faults: tuple[Fault, ...] = ()
+    readers: TopicConsumers | None = None
+    faults: tuple[ReadFailure, ...] = ()
     """The failures of coordinators that did not respond. Their groups are as they were last seen."""
     stale_coordinators: frozenset[int] = frozenset()
     watched_s: float | None = None
@@ -53,10 +53,10 @@ class GroupsView:
     offline: frozenset[str] = frozenset()
     """Groups whose partition of `__consumer_offsets` has no leader; they are as they were last seen."""
 
-    def is_stale(self, group: GroupListed) -> bool:
+    def is_stale(self, group: GroupListing) -> bool:
         """Return whether the group's coordinator cannot be queried, so that its details are outdated."""
         return group.coordinator in self.stale_coordinators or group.name in self.offline
 
 
-EMPTY_GROUPS: Final = GroupsView()
+EMPTY_GROUPS: Final = GroupsSnapshot()
 """The snapshot that is used when groups are not monitored."""

@@ -14,51 +14,57 @@ from typing import Final
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.requests.offsets.wire import MOST_PARTITIONS
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
+from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.ends import (
     LeaderRanges,
     Parts,
-    by_leaders,
-    joined,
-    keys_in,
-    places_in,
-    ranges_of_late,
+    fetch_lagging_ranges,
+    group_by_leader_async,
+    iter_partitions,
+    merge_ranges,
+    offsets_in_partitions,
 )
-from ktui.adapters.groups.group_lists import SETTLES_S
+from ktui.adapters.groups.group_lists import COORDINATOR_SETTLE_S
 from ktui.adapters.groups.jobs import CoordinatorJob, JobKind, Jobs
-from ktui.adapters.groups.judgement import is_late_since_ever, may_be_stuck
-from ktui.adapters.groups.model import GroupListed, LastActive
-from ktui.adapters.groups.past.habits import HABITS_S, HabitTurns, ReadHabits
-from ktui.adapters.groups.readers import ReadersSoFar
-from ktui.adapters.groups.reading import AT_ONCE, GroupTold, batches, read_groups, readers_among
+from ktui.adapters.groups.judgement import may_be_stuck, needs_record_timestamps
+from ktui.adapters.groups.model import GroupListing, LastActive
+from ktui.adapters.groups.past.habits import READ_INTERVAL_S, CommitPatternQueue, ReadCommitPatterns
+from ktui.adapters.groups.readers import TopicConsumerSearch
+from ktui.adapters.groups.reading import (
+    GROUPS_PER_REQUEST,
+    GroupReport,
+    batches,
+    find_topic_consumers,
+    read_groups,
+)
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.groups.requests.list_groups import list_groups
-from ktui.adapters.groups.rounds import LATE_ROUND_S, LEAST_ROUND_S, Rounds
+from ktui.adapters.groups.rounds import MIN_CYCLE_S, PRIORITY_CYCLE_S, GroupPollSchedule
 from ktui.adapters.groups.unread import read_first_records
-from ktui.adapters.groups.view import NOTHING, GroupsView, Wanted
+from ktui.adapters.groups.view import NO_INTEREST, GroupInterest, GroupsSnapshot
 from ktui.aliases import method_aliases
 
-LIST_S: Final = 10.0
-GROUPS_S: Final = 5.0
-READERS_S: Final = 60.0
-ANSWER_S: Final = 5.0
+LIST_INTERVAL_S: Final = 10.0
+GROUPS_INTERVAL_S: Final = 5.0
+CONSUMER_SEARCH_INTERVAL_S: Final = 60.0
+RESPONSE_TIMEOUT_S: Final = 5.0
 STEP_S: Final = 0.25
 IDLE_STEP_S: Final = 1.0
 """The scheduler interval while no group data is visible."""
-TOLD_S: Final = 5.0
+BACKGROUND_PUBLISH_DELAY_S: Final = 5.0
 """The delay before updates to off-screen groups are published, so that screens do not redraw for each."""
-GATHERED_S: Final = 0.05
+PUBLISH_DELAY_S: Final = 0.05
 """Updates within this time are published together, such as several brokers' lists or a group's offsets and ends."""
 
 _COMMIT_PATTERNS_JOB: Final = CoordinatorJob(JobKind.HABITS, -1)
 
 
 @method_aliases(look_at="set_interest")
-class GroupWatch:
+class GroupPoller:
     """A background poller that keeps a `GroupsSnapshot` up to date.
 
     `snapshot` returns the current cluster metadata. `view` is the latest result, which is also passed to
@@ -69,14 +75,14 @@ class GroupWatch:
         self,
         pool: LinkPool,
         snapshot: Callable[[], ClusterSnapshot],
-        on_view: Callable[[GroupsView], None] = lambda view: None,
-        read_habits: ReadHabits | None = None,
+        on_view: Callable[[GroupsSnapshot], None] = lambda view: None,
+        read_habits: ReadCommitPatterns | None = None,
     ) -> None:
         self.snapshot = snapshot
         self.pace, self.idle_step_s = 1.0, IDLE_STEP_S
         self._pool = pool
         self._store = GroupStore()
-        self._interest = NOTHING
+        self._interest = NO_INTEREST
         self._wakeup = asyncio.Event()
         self._jobs = Jobs(self._handle_job_failed, self._handle_job_done)
         self._requested: dict[int, set[str]] = {}
@@ -85,24 +91,24 @@ class GroupWatch:
         """The groups and partitions whose end offsets are waiting to be fetched from each leader."""
         self._pending_records: dict[int, set[str]] = {}
         """Groups whose first unread records are to be read from each leader."""
-        self.rounds = Rounds(LEAST_ROUND_S)
-        self._priority_schedule = Rounds(LATE_ROUND_S)
+        self.rounds = GroupPollSchedule(MIN_CYCLE_S)
+        self._priority_schedule = GroupPollSchedule(PRIORITY_CYCLE_S)
         self._priority_groups: set[str] = set()
         """Off-screen groups that are new or may be stuck. Their members and first unread records are read too."""
-        self._consumer_search: ReadersSoFar | None = None
+        self._consumer_search: TopicConsumerSearch | None = None
         self._on_view = on_view
         self._read_habits = read_habits
-        self._pattern_queue = HabitTurns()
+        self._pattern_queue = CommitPatternQueue()
         self._publish_timer: asyncio.TimerHandle | None = None
 
     @property
-    def view(self) -> GroupsView:
+    def view(self) -> GroupsSnapshot:
         return self._store.view
 
-    def set_interest(self, wanted: Wanted) -> None:
+    def set_interest(self, wanted: GroupInterest) -> None:
         """Set which group data is visible, and start polling it immediately."""
         if wanted.topic != self._interest.topic:
-            self._consumer_search = None if wanted.topic is None else ReadersSoFar(wanted.topic)
+            self._consumer_search = None if wanted.topic is None else TopicConsumerSearch(wanted.topic)
             self._store.take_readers(None)
             self._jobs.forget(JobKind.READERS)
         self._interest = wanted
@@ -143,9 +149,9 @@ class GroupWatch:
             del self._requested[gone]
             self._jobs.forget_broker(gone)
         for broker in brokers:
-            period_s = self.rounds.lasts_s if is_idle else LIST_S
+            period_s = self.rounds.lasts_s if is_idle else LIST_INTERVAL_S
             if self._store.awaits_list(broker):
-                period_s = SETTLES_S
+                period_s = COORDINATOR_SETTLE_S
             if self._is_due(CoordinatorJob(JobKind.LIST, broker), period_s):
                 self._jobs.start(CoordinatorJob(JobKind.LIST, broker), self._poll_group_list(broker))
             self._schedule_visible_groups(broker)
@@ -189,7 +195,7 @@ class GroupWatch:
             return
         visible = self._visible_groups(broker)
         requested = self._requested.setdefault(broker, set())
-        if self._is_due(job, GROUPS_S):
+        if self._is_due(job, GROUPS_INTERVAL_S):
             requested.clear()
         new = [group for group in visible if group.name not in requested]
         if new:
@@ -199,7 +205,11 @@ class GroupWatch:
     def _schedule_consumer_search(self, broker: int) -> None:
         """Start searching the broker's groups for consumers of the selected topic, if that is due."""
         job, readers = CoordinatorJob(JobKind.READERS, broker), self._consumer_search
-        if readers is not None and self._store.has_list(broker) and self._is_due(job, READERS_S):
+        if (
+            readers is not None
+            and self._store.has_list(broker)
+            and self._is_due(job, CONSUMER_SEARCH_INTERVAL_S)
+        ):
             self._jobs.start(job, self._search_consumers(broker, readers))
 
     def _schedule_leader_requests(self) -> None:
@@ -215,12 +225,12 @@ class GroupWatch:
 
     def _schedule_commit_patterns(self) -> None:
         """Start reading the commit log of the next queued group, if that is due."""
-        if self._read_habits is not None and self._is_due(_COMMIT_PATTERNS_JOB, HABITS_S):
+        if self._read_habits is not None and self._is_due(_COMMIT_PATTERNS_JOB, READ_INTERVAL_S):
             name = self._pattern_queue.next()
             if name is not None:
                 self._jobs.start(_COMMIT_PATTERNS_JOB, self._load_commit_patterns(name, self._read_habits))
 
-    async def _load_commit_patterns(self, name: str, read: ReadHabits) -> None:
+    async def _load_commit_patterns(self, name: str, read: ReadCommitPatterns) -> None:
         """Read a group's commit patterns from `__consumer_offsets` and store them."""
         await self._store.write(
             self._store.commit_patterns_in_steps(name, await self._pattern_queue.read(name, read))
@@ -234,14 +244,14 @@ class GroupWatch:
         """Return the IDs of all brokers that are not missing."""
         return [b.id for b in self.snapshot().brokers if b.state is not BrokerState.MISSING]
 
-    def _visible_groups(self, broker: int) -> list[GroupListed]:
+    def _visible_groups(self, broker: int) -> list[GroupListing]:
         """Return the visible groups that the broker coordinates."""
         known = (self.view.by_name.get(name) for name in sorted(self._interest.groups))
         return [group for group in known if group is not None and group.coordinator == broker]
 
     def _link(self, broker: int) -> Link:
         """Return a link to the broker on the lane for group requests."""
-        return self._pool.link(broker, Lane.GROUPS, timeout_s=ANSWER_S)
+        return self._pool.link(broker, Lane.GROUPS, timeout_s=RESPONSE_TIMEOUT_S)
 
     # Job completion
 
@@ -267,7 +277,7 @@ class GroupWatch:
 
     def _handle_job_failed(self, job: CoordinatorJob, reason: str) -> None:
         """Record and publish a job's failure. A failed background poll only skips the broker for this cycle."""
-        fault = Fault(job.kind, f"broker {job.broker}", reason, time.time())
+        fault = ReadFailure(job.kind, f"broker {job.broker}", reason, time.time())
         if job.kind is JobKind.LIST:
             self._store.take_availability(Availability(self.snapshot()))
             self._store.fail_list(job.broker, fault, self._live_broker_ids())
@@ -282,7 +292,7 @@ class GroupWatch:
         """Wake the scheduler and schedule a publication, with a longer delay after a background poll."""
         self._wakeup.set()
         if job.kind is JobKind.ROUND:
-            self._publish_within(TOLD_S)
+            self._publish_within(BACKGROUND_PUBLISH_DELAY_S)
         else:
             self._publish_soon()
 
@@ -291,7 +301,7 @@ class GroupWatch:
         if not self._jobs.are_running and not self._pending_ends:
             self._publish()
         else:
-            self._publish_within(GATHERED_S)
+            self._publish_within(PUBLISH_DELAY_S)
 
     def _publish_within(self, seconds: float) -> None:
         """Schedule a publication in `seconds`, unless an earlier one is already scheduled."""
@@ -327,7 +337,7 @@ class GroupWatch:
         if any(fault.where == f"broker {broker}" for fault in self.view.faults):
             await self._clear_obsolete_failures(broker)
 
-    async def _poll_visible_groups(self, broker: int, groups: list[GroupListed]) -> None:
+    async def _poll_visible_groups(self, broker: int, groups: list[GroupListing]) -> None:
         """Read the members and offsets of visible groups, and queue requests for their end offsets."""
         reports = await self._fetch_reports(broker, groups, with_members=True)
         # Groups that are already published are updated when their end offsets arrive.
@@ -342,8 +352,8 @@ class GroupWatch:
             waiting.append(parts)
 
     async def _fetch_reports(
-        self, broker: int, groups: list[GroupListed], *, with_members: bool
-    ) -> Mapping[str, GroupTold]:
+        self, broker: int, groups: list[GroupListing], *, with_members: bool
+    ) -> Mapping[str, GroupReport]:
         """Fetch the groups' reports from their coordinator, and trigger a new listing if any group has moved."""
         reports = await read_groups(
             self._link(broker), groups, self.snapshot().topics, with_members=with_members
@@ -360,9 +370,11 @@ class GroupWatch:
     async def _partitions_by_leader(self, names: Iterable[str]) -> dict[int, Parts]:
         """Return the partitions that these groups have committed or are assigned, grouped by leader."""
         keys = await self._store.write(self._store.keys_in_steps(names))
-        return await by_leaders(self.snapshot().topics, keys)
+        return await group_by_leader_async(self.snapshot().topics, keys)
 
-    async def _poll_background_groups(self, broker: int, groups: list[GroupListed], schedule: Rounds) -> None:
+    async def _poll_background_groups(
+        self, broker: int, groups: list[GroupListing], schedule: GroupPollSchedule
+    ) -> None:
         """Read the offsets and lag of a batch of off-screen groups, and publish each group's data together.
 
         Leaders that do not respond are skipped.
@@ -383,13 +395,13 @@ class GroupWatch:
             responses = await asyncio.gather(
                 *(self._try_fetch_ranges(leader, parts, unchanged) for leader, parts in leaders.items())
             )
-            requested = keys_in(*leaders.values())
-            await self._store.write(self._store.ends_in_steps(committed, requested, *joined(responses)))
+            requested = iter_partitions(*leaders.values())
+            await self._store.write(self._store.ends_in_steps(committed, requested, *merge_ranges(responses)))
             details = [detail for name in names if (detail := self.view.details.get(name)) is not None]
             to_inspect = (
                 names
                 if is_priority
-                else [candidate.name for candidate in details if is_late_since_ever(candidate)]
+                else [candidate.name for candidate in details if needs_record_timestamps(candidate)]
             )
             for leader in leaders if to_inspect else ():
                 with suppress(AdapterError):
@@ -403,17 +415,19 @@ class GroupWatch:
     ) -> LeaderRanges | None:
         """Fetch the partitions' offset ranges from their leader, or return None if the request fails."""
         try:
-            return await ranges_of_late(self._pool, leader, parts, unchanged.values())
+            return await fetch_lagging_ranges(self._pool, leader, parts, unchanged.values())
         except AdapterError:
             return None
 
     async def _poll_end_offsets(self, leader: int, names: Collection[str], waiting: list[Parts]) -> None:
         """Fetch and store the queued end offsets from one leader, then queue fetches of first unread records."""
-        parts = (await by_leaders(self.snapshot().topics, keys_in(*waiting))).get(leader, {})
-        committed, keys = self._store.committed(names), keys_in(*waiting)
+        parts = (await group_by_leader_async(self.snapshot().topics, iter_partitions(*waiting))).get(
+            leader, {}
+        )
+        committed, keys = self._store.committed(names), iter_partitions(*waiting)
         unchanged = await self._store.write(self._store.unchanged_offsets_in_steps(names))
         try:
-            ranges = await ranges_of_late(self._pool, leader, parts, unchanged.values())
+            ranges = await fetch_lagging_ranges(self._pool, leader, parts, unchanged.values())
         except AdapterError:
             await self._store.write(self._store.ends_in_steps(committed, keys, {}, {}))
             raise
@@ -427,21 +441,23 @@ class GroupWatch:
         """Fetch and store the groups' first unread records from one leader."""
         topics = self.snapshot().topics
         positions = await self._store.write(self._store.offsets_to_fetch_in_steps(names))
-        parts = (await by_leaders(topics, (position[:2] for position in positions))).get(leader, {})
-        leader_positions = await places_in(parts, positions)
+        parts = (await group_by_leader_async(topics, (position[:2] for position in positions))).get(
+            leader, {}
+        )
+        leader_positions = await offsets_in_partitions(parts, positions)
         if leader_positions:
             found = await read_first_records(
-                KafkaClient(self._pool, timeout_s=ANSWER_S), topics, leader_positions
+                KafkaClient(self._pool, timeout_s=RESPONSE_TIMEOUT_S), topics, leader_positions
             )
             await self._store.write(self._store.records_in_steps(names, found))
 
-    async def _search_consumers(self, broker: int, search: ReadersSoFar) -> None:
+    async def _search_consumers(self, broker: int, search: TopicConsumerSearch) -> None:
         """Search the broker's groups for consumers of the topic, publishing progress after each batch."""
         known = self.snapshot().topics.get(search.topic)
         indexes = range(0 if known is None else known.partition_count)
         search.begin(broker)
-        for batch in batches(self._store.coordinated_by(broker), AT_ONCE):
-            found, reason = await readers_among(self._link(broker), batch, search.topic, indexes)
+        for batch in batches(self._store.coordinated_by(broker), GROUPS_PER_REQUEST):
+            found, reason = await find_topic_consumers(self._link(broker), batch, search.topic, indexes)
             if search is not self._consumer_search:
                 return
             search.add(broker, len(batch), found, reason)
@@ -449,21 +465,21 @@ class GroupWatch:
         search.end(broker)
         self._publish_consumers(search)
 
-    def _publish_consumers(self, search: ReadersSoFar) -> None:
+    def _publish_consumers(self, search: TopicConsumerSearch) -> None:
         """Store and publish the current result of the search for a topic's consumers."""
         counts = {broker: len(self._store.coordinated_by(broker)) for broker in self._live_broker_ids()}
         self._store.take_readers(search.result(counts))
         self._publish_soon()
 
 
-def _batch_by_partition_count(reports: Mapping[str, GroupTold]) -> Iterator[list[str]]:
+def _batch_by_partition_count(reports: Mapping[str, GroupReport]) -> Iterator[list[str]]:
     """Split the groups into batches of names, ending each batch when it reaches the partition limit of one request."""
     names: list[str] = []
     count = 0
     for name, report in reports.items():
         names.append(name)
         count += len(report.offsets or ())
-        if count >= MOST_PARTITIONS:
+        if count >= MAX_PARTITIONS_PER_REQUEST:
             yield names
             names, count = [], 0
     if names:

@@ -7,13 +7,13 @@ from typing import Final
 
 from ktui.adapters.common.errors import (
     AdapterError,
-    AdvertisedNameFailed,
-    ConnectFailed,
+    AdvertisedAddressError,
+    ConnectError,
     ConnectStep,
     NoResponseError,
     RequestError,
-    WrongCluster,
-    ZooKeeperFailed,
+    WrongClusterError,
+    ZooKeeperConnectError,
 )
 
 _ADVICE_BY_STEP: Final = {
@@ -113,7 +113,7 @@ _ZOOKEEPER_ADVICE_BY_TEXT: Final = (
 )
 
 
-def advice(step: ConnectStep, reason: str, *, is_advertised: bool = False) -> str:
+def connection_advice(step: ConnectStep, reason: str, *, is_advertised: bool = False) -> str:
     """Return a suggested fix for a failed broker connection, as a clause that follows the error.
 
     Set `is_advertised` if the address came from the cluster's advertised listeners.
@@ -123,21 +123,21 @@ def advice(step: ConnectStep, reason: str, *, is_advertised: bool = False) -> st
     return _match_advice(reason) or _ADVICE_BY_STEP[step]
 
 
-def zookeeper_advice(error: ZooKeeperFailed) -> str:
+def zookeeper_advice(error: ZooKeeperConnectError) -> str:
     """Return a suggested fix for a failed ZooKeeper connection."""
     return _match_advice(error.reason, _ZOOKEEPER_ADVICE_BY_TEXT) or _ZOOKEEPER_ADVICE_BY_STEP[error.step]
 
 
 def with_advice(error: AdapterError) -> str:
     """Return the error message, followed by a suggested fix if it is a known connection failure."""
-    if isinstance(error, ZooKeeperFailed):
+    if isinstance(error, ZooKeeperConnectError):
         return f"ZooKeeper {error}; {zookeeper_advice(error)}"
-    if isinstance(error, ConnectFailed):
-        is_advertised = isinstance(error, AdvertisedNameFailed)
-        return f"{error}; {advice(error.step, error.reason, is_advertised=is_advertised)}"
+    if isinstance(error, ConnectError):
+        is_advertised = isinstance(error, AdvertisedAddressError)
+        return f"{error}; {connection_advice(error.step, error.reason, is_advertised=is_advertised)}"
     if isinstance(error, RequestError) and error.name == "MISMATCHED_ENDPOINT_TYPE":
         return f"{error}; use -b for a broker's address and --bootstrap-controller for a controller's"
-    suggestion = _match_advice(str(error)) if isinstance(error, NoResponseError | WrongCluster) else None
+    suggestion = _match_advice(str(error)) if isinstance(error, NoResponseError | WrongClusterError) else None
     return f"{str(error).rstrip('.')}; {suggestion}" if suggestion else str(error)
 
 

@@ -14,7 +14,7 @@ from ktui.adapters.client.connections.identity import ClusterIdentity
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.cluster_id import verified_pool
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConfigError, ConnectFailed, ConnectStep
+from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectStep
 
 if TYPE_CHECKING:
     from ktui.adapters.client.connections.blocking.guard import Registrations
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 class BrokerLookup:
     """A broker connection pool, with an optional ZooKeeper lookup for its bootstrap addresses."""
 
-    def __init__(self, target: ConnectionConfig, pool: BrokerPool, zookeeper: ZooKeeperEntry | None) -> None:
+    def __init__(self, target: ConnectionConfig, pool: BrokerPool, zookeeper: ZooKeeperAccess | None) -> None:
         self.target = target
         self.pool = pool
         self.zookeeper = zookeeper
@@ -48,7 +48,7 @@ class BrokerLookup:
         await self.pool.close()
 
 
-def reach(target: ConnectionConfig, pool: BrokerPool | None = None) -> BrokerLookup:
+def create_broker_lookup(target: ConnectionConfig, pool: BrokerPool | None = None) -> BrokerLookup:
     """Create the broker pool and ZooKeeper lookup for a connection config, without connecting.
 
     Raises ConfigError if a file or value is invalid.
@@ -58,21 +58,21 @@ def reach(target: ConnectionConfig, pool: BrokerPool | None = None) -> BrokerLoo
         raise ConfigError(
             "no bootstrap server given, and controllers do not report broker addresses; add -b HOST:PORT"
         )
-    entry = None if target.zookeeper is None else ZooKeeperEntry(target, str(pool.security.protocol))
+    entry = None if target.zookeeper is None else ZooKeeperAccess(target, str(pool.security.protocol))
     if entry is not None:
         pool.guard.read_registrations = entry.registrations
     return BrokerLookup(target, pool, entry)
 
 
-class ZooKeeperEntry:
+class ZooKeeperAccess:
     """The parsed `--zookeeper` options, with methods that read brokers from that ensemble or create a source for it."""
 
     def __init__(self, target: ConnectionConfig, protocol: str) -> None:
         from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
-        from ktui.adapters.zookeeper.connection.zk_config import zk_config_for
+        from ktui.adapters.zookeeper.connection.zk_config import load_zk_config
 
         self._ensemble = parse_ensemble(str(target.zookeeper), "--zookeeper")
-        self._config = zk_config_for(target.zk_config, target.via)
+        self._config = load_zk_config(target.zk_config, target.via)
         self._protocol = protocol
         self._timeout_s = target.timeout_s
 
@@ -106,15 +106,15 @@ class ZooKeeperEntry:
         """Return the addresses of the brokers that are registered with a listener for our security protocol.
 
         These are advertised addresses, so `identity` is pinned to the cluster ID stored in ZooKeeper. Raises
-        ConnectFailed if there is no such broker.
+        ConnectError if there is no such broker.
         """
-        from ktui.adapters.zookeeper.cluster_lookup import look_up
+        from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
 
-        found = await look_up(
+        found = await look_up_cluster(
             self._ensemble, self._config, security_protocol=self._protocol, timeout_s=self._timeout_s
         )
         if not found.brokers:
-            raise ConnectFailed(
+            raise ConnectError(
                 str(self._ensemble),
                 ConnectStep.CONNECT,
                 f"no broker with a {self._protocol} listener is registered",

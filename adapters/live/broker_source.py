@@ -11,7 +11,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
-from ktui.adapters.cluster.source import Sink
+from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.polling.advertised import AdvertisedPoller
@@ -24,9 +24,9 @@ from ktui.adapters.polling.each_controller import EachControllerPoller
 from ktui.adapters.polling.eligible_leaders import EligibleLeadersPoller
 from ktui.adapters.polling.head_start import HeadStart
 from ktui.adapters.polling.internal_topics import InternalTopicsPoller
-from ktui.adapters.polling.log_coverage import LogStanding
+from ktui.adapters.polling.log_coverage import LogCoverage
 from ktui.adapters.polling.mismatches import MismatchPoller
-from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller, ModePoller, MovesPoller
+from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller, ModePoller, ReassignmentsPoller
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.polling.settings import SettingsPoller
 from ktui.adapters.polling.throttles import ThrottlesPoller
@@ -35,14 +35,14 @@ from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
     from ktui.adapters.rates.sampling.poller import RatesPoller
-    from ktui.adapters.rates.view import RatesView
+    from ktui.adapters.rates.view import RatesSnapshot
 
 FindBrokers = Callable[[], Awaitable[tuple[Address, ...]]]
 """A function that finds bootstrap addresses when none were given."""
-SETTLED_S: Final = 3.0
+BROKER_STARTUP_GRACE_S: Final = 3.0
 """The delay before a new broker is polled again, because it is reported as up just before it accepts connections."""
-LEAST_PACE: Final = 0.25
-MOST_PACE: Final = 60.0
+MIN_PACE: Final = 0.25
+MAX_PACE: Final = 60.0
 
 
 @method_aliases(awaited="pending_reads", look_at="set_visible_topics", tell_all="report_all")
@@ -61,7 +61,7 @@ class PollSource:
         controllers: BrokerPool,
         snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot,
         *,
-        on_rates: Callable[[RatesView], None] = lambda view: None,
+        on_rates: Callable[[RatesSnapshot], None] = lambda view: None,
         find_brokers: FindBrokers | None = None,
         with_log_dirs: bool = True,
         with_rates: bool = True,
@@ -72,7 +72,7 @@ class PollSource:
         """Without `with_settings`, read only the configs needed for severity. `TopicsPoller` takes `counts_hidden`."""
         self._find_brokers = find_brokers
         self._find_error: AdapterError | None = None
-        log = LogStanding(is_wanted=target.live_log, on_change=self._on_log_change)
+        log = LogCoverage(is_wanted=target.live_log, on_change=self._on_log_change)
         self.state = PollState(target, pool, controllers, sink=lambda events: None, log=log)
         self.settings = SettingsPoller(self.state, is_thorough=with_settings)
         self._under_replicated: frozenset[str] = frozenset()
@@ -89,7 +89,7 @@ class PollSource:
         self.brokers = BrokersPoller(self.state, self._on_brokers)
         self.advertised = AdvertisedPoller(self.state, self.kind, self.last_error)
         self.mismatches = MismatchPoller(self.state)
-        self.moving = MovesPoller(self.state, snapshot)
+        self.moving = ReassignmentsPoller(self.state, snapshot)
         self._snapshot, self._on_rates = snapshot, on_rates
         self.log_dirs = LogDirsPoller(self.state, self.rates.record_log_sizes if with_rates else None)
         self.visible = VisibleTopicsPoller(self.state, self.topics)
@@ -157,7 +157,7 @@ class PollSource:
 
             self._pollers.append(MetricsPoller(self.state, self.rates.store.exact))
 
-    async def run(self, sink: Sink) -> None:
+    async def run(self, sink: EventSink) -> None:
         """Find the bootstrap addresses if necessary, then run every poller until cancelled."""
         self.state.sink = sink
         if self.state.target.bootstrap_controllers:
@@ -233,7 +233,7 @@ class PollSource:
 
     def set_pace(self, pace: float) -> None:
         """Multiply every polling period by `pace`."""
-        self.state.pace = min(max(pace, LEAST_PACE), MOST_PACE)
+        self.state.pace = min(max(pace, MIN_PACE), MAX_PACE)
         self.refresh()
 
     def heard_at(self) -> float | None:
@@ -264,7 +264,7 @@ class PollSource:
             poller.hurry()
         if were_known:
             self.topics.hurry()
-        asyncio.get_running_loop().call_later(SETTLED_S, self._retry_failed_pollers)
+        asyncio.get_running_loop().call_later(BROKER_STARTUP_GRACE_S, self._retry_failed_pollers)
 
     def _retry_failed_pollers(self) -> None:
         """Poll versions and log directories again if they failed.

@@ -10,7 +10,7 @@ from functools import partial
 from time import perf_counter
 from typing import Final
 
-from ktui.adapters.authentication.certificate_times import Lifetime
+from ktui.adapters.authentication.certificate_times import CertificateValidity
 from ktui.adapters.authentication.security import Security
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
@@ -18,22 +18,22 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.client.connections.identity import ClusterIdentity
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.connections.reasons import first_request_failed
+from ktui.adapters.client.connections.reasons import first_request_error
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.requests.api_versions import api_versions, mode_of
+from ktui.adapters.client.requests.api_versions import api_versions, detect_mode
 from ktui.adapters.client.requests.cluster_id import read_cluster_id
 from ktui.adapters.client.requests.describe_cluster import ClusterDescription, describe_cluster
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
+    AuthenticationBackoffError,
     AuthorizationError,
-    ClusterMismatch,
-    ConnectFailed,
+    ClusterMismatchError,
+    ConnectError,
     ConnectStep,
-    LoginHeldBack,
 )
-from ktui.adapters.polling.releases import release_of
+from ktui.adapters.polling.releases import infer_release
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -51,7 +51,7 @@ _STEP_ORDER: Final = (
 
 @method_aliases(is_well="is_ok")
 @frozen
-class Reached:
+class ConnectionCheck:
     """The result of testing the connection to one address, including the step that failed, if any."""
 
     what: str
@@ -65,10 +65,10 @@ class Reached:
     release: str | None = None
     """The Kafka release or range of releases, inferred from the supported API versions."""
     mode: Mode = Mode.UNKNOWN
-    certificate: Lifetime | None = None
+    certificate: CertificateValidity | None = None
     """The validity period of the certificate at this address."""
     cluster_id: str | None = None
-    mismatch: ClusterMismatch | None = None
+    mismatch: ClusterMismatchError | None = None
     """Set if all steps succeeded, but the address leads to another cluster."""
 
     @property
@@ -84,7 +84,7 @@ class Reached:
 
 @method_aliases(is_well="is_ok")
 @frozen
-class Rights:
+class ClusterPermissionsCheck:
     """The result of describing the cluster, including the operations that the principal may perform on it.
 
     `operations` is None if the brokers do not report them.
@@ -104,10 +104,10 @@ class Rights:
 
 @method_aliases(is_well="is_ok")
 @frozen
-class OwnCertificate:
+class ClientCertificateCheck:
     """The validity period of the client certificate."""
 
-    lifetime: Lifetime
+    lifetime: CertificateValidity
 
     @property
     def is_ok(self) -> bool:
@@ -115,10 +115,12 @@ class OwnCertificate:
         return self.lifetime.is_good(time.time())
 
 
-Finding = Reached | Rights | OwnCertificate
+DiagnosticResult = ConnectionCheck | ClusterPermissionsCheck | ClientCertificateCheck
 
 
-async def check_up(target: ConnectionConfig, cluster_id: str | None = None) -> AsyncIterator[Finding]:
+async def diagnose_cluster(
+    target: ConnectionConfig, cluster_id: str | None = None
+) -> AsyncIterator[DiagnosticResult]:
     """Yield checks of the client certificate, bootstrap addresses, cluster permissions and advertised brokers.
 
     All addresses must lead to the same cluster: the configured one, else `cluster_id` (from ZooKeeper), else
@@ -130,7 +132,7 @@ async def check_up(target: ConnectionConfig, cluster_id: str | None = None) -> A
     pool = BrokerPool(target.bootstrap_servers, security, connector=opener, identity=identity)
     try:
         if pool.own_certificate is not None:
-            yield OwnCertificate(pool.own_certificate)
+            yield ClientCertificateCheck(pool.own_certificate)
         checks = await _check_addresses(BOOTSTRAP, target.bootstrap_servers, opener, target.timeout_s)
         for reported in filter(None, (cluster_id, *(check.cluster_id for check in checks))):
             identity.pin(reported)
@@ -141,16 +143,18 @@ async def check_up(target: ConnectionConfig, cluster_id: str | None = None) -> A
             return
         description = await _describe_or_error(pool, target.timeout_s)
         if isinstance(description, AdapterError):
-            yield Rights(None, 0, None, _failure_reason(description))
+            yield ClusterPermissionsCheck(None, 0, None, _failure_reason(description))
             return
-        yield Rights(description.cluster_id, len(description.brokers), description.operations)
+        yield ClusterPermissionsCheck(
+            description.cluster_id, len(description.brokers), description.operations
+        )
         advertised: Mapping[str, Address] = {
             f"broker {broker.id}": Address(broker.host, broker.port)
             for broker in sorted(description.brokers, key=lambda broker: broker.id)
         }
         for check in await asyncio.gather(
             *(
-                reach(what, address, security, timeout_s=target.timeout_s, opener=opener)
+                check_connection(what, address, security, timeout_s=target.timeout_s, opener=opener)
                 for what, address in advertised.items()
             )
         ):
@@ -161,7 +165,7 @@ async def check_up(target: ConnectionConfig, cluster_id: str | None = None) -> A
         await pool.close()
 
 
-def _with_mismatch(check: Reached, identity: ClusterIdentity) -> Reached:
+def _with_mismatch(check: ConnectionCheck, identity: ClusterIdentity) -> ConnectionCheck:
     """Return the check with `mismatch` set if its address leads to another cluster."""
     mismatch = identity.mismatch(check.address, check.cluster_id)
     return check if mismatch is None else replace(check, mismatch=mismatch)
@@ -169,7 +173,7 @@ def _with_mismatch(check: Reached, identity: ClusterIdentity) -> Reached:
 
 async def _foreign_controllers(
     target: ConnectionConfig, pool: BrokerPool, identity: ClusterIdentity
-) -> list[Reached]:
+) -> list[ConnectionCheck]:
     """Return the checks of the configured controllers that belong to another cluster."""
     if not target.bootstrap_controllers:
         return []
@@ -180,14 +184,14 @@ async def _foreign_controllers(
     ]
 
 
-async def reach(
+async def check_connection(
     what: str,
     address: Address,
     security: Security,
     *,
     timeout_s: float,
     opener: ConnectionOpener | None = None,
-) -> Reached:
+) -> ConnectionCheck:
     """Test one address on a temporary connection, and return which steps succeeded.
 
     Pass a shared `opener` so that rejected credentials are not retried.
@@ -198,25 +202,23 @@ async def reach(
         versions = await client.on_broker(ApiKey.API_VERSIONS, address, api_versions)
         cluster_id = await client.on_broker(ApiKey.METADATA, address, read_cluster_id)
     except AdapterError as error:
-        failure = (
-            error if isinstance(error, ConnectFailed) else first_request_failed(str(address), str(error))
-        )
+        failure = error if isinstance(error, ConnectError) else first_request_error(str(address), str(error))
         before = _STEP_ORDER.index(failure.step) if failure.step in _STEP_ORDER else len(_STEP_ORDER)
         completed = tuple(step for step in _STEP_ORDER[:before] if _is_step_applicable(step, security))
         reason = failure.reason
-        if isinstance(failure, LoginHeldBack) and failure.address != str(address):
+        if isinstance(failure, AuthenticationBackoffError) and failure.address != str(address):
             reason += f" (reported by {failure.address}; not retried here, to avoid locking the account)"
-        return Reached(what, address, completed, failure.step, reason, perf_counter() - started_at)
+        return ConnectionCheck(what, address, completed, failure.step, reason, perf_counter() - started_at)
     finally:
         await pool.close()
     steps = tuple(step for step in _STEP_ORDER if _is_step_applicable(step, security))
-    return Reached(
+    return ConnectionCheck(
         what,
         address,
         steps,
         seconds=perf_counter() - started_at,
-        release=release_of(versions.ranges),
-        mode=mode_of(versions),
+        release=infer_release(versions.ranges),
+        mode=detect_mode(versions),
         certificate=pool.certificates().get(address),
         cluster_id=cluster_id,
     )
@@ -233,10 +235,13 @@ def _is_step_applicable(step: ConnectStep, security: Security) -> bool:
 
 async def _check_addresses(
     role: str, addresses: Sequence[Address], opener: ConnectionOpener, timeout_s: float
-) -> list[Reached]:
+) -> list[ConnectionCheck]:
     """Test the connections to all addresses concurrently."""
     return await asyncio.gather(
-        *(reach(role, address, opener.security, timeout_s=timeout_s, opener=opener) for address in addresses)
+        *(
+            check_connection(role, address, opener.security, timeout_s=timeout_s, opener=opener)
+            for address in addresses
+        )
     )
 
 

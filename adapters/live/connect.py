@@ -9,42 +9,42 @@ from dataclasses import dataclass, field
 from functools import cached_property, partial
 from typing import TYPE_CHECKING, Generic, TypeVar, cast
 
-from ktui.adapters.changes.lock import Lock
+from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.cluster.source import Source
-from ktui.adapters.common.errors import ConnectStep, WrongCluster, ZooKeeperFailed
+from ktui.adapters.cluster.source import ClusterSource
+from ktui.adapters.common.errors import ConnectStep, WrongClusterError, ZooKeeperConnectError
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.live.advice import with_advice
-from ktui.adapters.live.broker_lookup import reach
+from ktui.adapters.live.broker_lookup import create_broker_lookup
 from ktui.adapters.live.broker_source import PollSource
-from ktui.adapters.live.snapshot_maker import SnapshotMaker
+from ktui.adapters.live.snapshot_maker import SnapshotPublisher
 from ktui.adapters.live.supervision import supervise, supervise_watch
 from ktui.adapters.polling.head_start import HeadStart
-from ktui.adapters.polling.poller import QUICK_S
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S
 from ktui.adapters.routes import login_turns
 from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.change import Change
-    from ktui.adapters.changes.operator import Operator
+    from ktui.adapters.changes.operator import ChangeExecutor
     from ktui.adapters.connectors.model import Connector
-    from ktui.adapters.connectors.state_times import Part
-    from ktui.adapters.connectors.watch import ConnectorWatches
-    from ktui.adapters.groups.watcher import GroupWatch
-    from ktui.adapters.live.picture import PictureMaker
+    from ktui.adapters.connectors.state_times import InstanceId
+    from ktui.adapters.connectors.watch import ConnectorPollerGroup
+    from ktui.adapters.groups.watcher import GroupPoller
+    from ktui.adapters.live.picture import StatePublisher
     from ktui.adapters.metadata_log.source import MetadataLogSource
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
-    Maker = TypeVar("Maker", bound=SnapshotMaker, default=PictureMaker)
+    Maker = TypeVar("Maker", bound=SnapshotPublisher, default=StatePublisher)
 else:  # defaults of type variables need Python 3.13
     Maker = TypeVar("Maker")
 
 
 @method_aliases(wish="retry_now")
 @dataclass
-class Cluster(Generic[Maker]):
+class LiveCluster(Generic[Maker]):
     """The connections and metadata sources of one cluster, and the publisher (`pictures`) of its state.
 
     Use it from one event loop only.
@@ -56,12 +56,12 @@ class Cluster(Generic[Maker]):
     poll: PollSource
     pictures: Maker
     zookeeper: ZooKeeperSource | None = None
-    sources: list[Source] = field(default_factory=list)
+    sources: list[ClusterSource] = field(default_factory=list)
     knows_sizes: bool = False
     """Whether sizes on disk are already being polled."""
 
     def __post_init__(self) -> None:
-        self.lock = Lock.from_config(self.target)
+        self.lock = WriteLock.from_config(self.target)
         self.pictures.on_lost = self._report_all
 
     def _report_all(self) -> None:
@@ -70,10 +70,10 @@ class Cluster(Generic[Maker]):
             source.report_all()
 
     @cached_property
-    def operator(self) -> Operator:
+    def operator(self) -> ChangeExecutor:
         """Return the executor through which all changes to this cluster are made."""
         from ktui.adapters.changes.kafka_admin import BrokerAdmin
-        from ktui.adapters.changes.operator import Operator
+        from ktui.adapters.changes.operator import ChangeExecutor
 
         admin = BrokerAdmin(
             self.pool,
@@ -82,7 +82,7 @@ class Cluster(Generic[Maker]):
             pending_deletions=None if self.zookeeper is None else self.zookeeper.pending_deletions,
             guard=self.pool.guard,
         )
-        return Operator(
+        return ChangeExecutor(
             admin,
             self.target,
             principal=self.pool.security.principal,
@@ -93,10 +93,10 @@ class Cluster(Generic[Maker]):
         )
 
     async def _verify_addresses(self) -> None:
-        """Raise WrongCluster if any address leads to another cluster, where a change could be partly planned or
+        """Raise WrongClusterError if any address leads to another cluster, where a change could be partly planned or
         applied.
         """
-        await self.pool.verify_addresses(with_brokers=self.poll.state.up, timeout_s=QUICK_S)
+        await self.pool.verify_addresses(with_brokers=self.poll.state.up, timeout_s=QUICK_TIMEOUT_S)
         require_one_cluster(self.poll, self.zookeeper)
         for mismatch in self.pool.mismatches(self.poll.state.up).values():
             raise mismatch
@@ -113,37 +113,39 @@ class Cluster(Generic[Maker]):
         return self.pictures.snapshot().sizes.by_topic.get(topic)
 
     @cached_property
-    def groups(self) -> GroupWatch:
+    def groups(self) -> GroupPoller:
         """Return the group watcher, which polls consumer groups while they are being viewed."""
-        from ktui.adapters.groups.past.habits import HabitReader
-        from ktui.adapters.groups.watcher import GroupWatch
+        from ktui.adapters.groups.past.habits import CommitPatternReader
+        from ktui.adapters.groups.watcher import GroupPoller
 
         snapshot = self.pictures.snapshot
-        return GroupWatch(self.pool, snapshot, self.pictures.take_groups, HabitReader(self.pool, snapshot))
+        return GroupPoller(
+            self.pool, snapshot, self.pictures.take_groups, CommitPatternReader(self.pool, snapshot)
+        )
 
     @cached_property
-    def connectors(self) -> ConnectorWatches | None:
+    def connectors(self) -> ConnectorPollerGroup | None:
         """Return the connector watcher, or None if no Connect worker is configured."""
         if not self.target.connect:
             return None
-        from ktui.adapters.connectors.clusters import workers_of
+        from ktui.adapters.connectors.clusters import create_workers
         from ktui.adapters.connectors.members import ConnectMembers
-        from ktui.adapters.connectors.watch import ConnectorWatches
+        from ktui.adapters.connectors.watch import ConnectorPollerGroup
 
         members = ConnectMembers(self.pool, self.pictures.snapshot)
-        return ConnectorWatches(
-            workers_of(self.target),
+        return ConnectorPollerGroup(
+            create_workers(self.target),
             self.pictures.take_connectors,
             self._state_times,
             members.mark_departed_workers,
         )
 
-    async def _state_times(self, connectors: Sequence[Connector]) -> Mapping[Part, float] | None:
+    async def _state_times(self, connectors: Sequence[Connector]) -> Mapping[InstanceId, float] | None:
         """Read when each connector and task entered its current state, or return None until the topics are loaded."""
-        from ktui.adapters.connectors.status_log import states_since
+        from ktui.adapters.connectors.status_log import read_state_times
 
         snapshot = self.pictures.snapshot()
-        return await states_since(self.pool, snapshot.topics, connectors) if snapshot.is_loaded else None
+        return await read_state_times(self.pool, snapshot.topics, connectors) if snapshot.is_loaded else None
 
     async def run(self, *, with_groups: bool = False, with_connectors: bool = False) -> None:
         """Run all sources until cancelled, and restart those that fail."""
@@ -190,12 +192,14 @@ class Cluster(Generic[Maker]):
     def last_error(self) -> str | None:
         """Return a message that explains why the cluster cannot be read, or None while any source works."""
         error = self.poll.last_error()
-        if isinstance(error, WrongCluster):
+        if isinstance(error, WrongClusterError):
             return with_advice(error)
         if self.zookeeper is None:
             return None if error is None else with_advice(error)
         zookeeper_error = self.zookeeper.last_error()
-        if isinstance(error, ZooKeeperFailed) and (zookeeper_error or error.step is ConnectStep.PERMISSION):
+        if isinstance(error, ZooKeeperConnectError) and (
+            zookeeper_error or error.step is ConnectStep.PERMISSION
+        ):
             return with_advice(error)  # the brokers are looked up in ZooKeeper, so this is one failure
         if zookeeper_error is None:
             return None
@@ -213,7 +217,7 @@ class Cluster(Generic[Maker]):
         # Only this cluster's addresses: a process may serve many clusters, whose rejected credentials stay on hold.
         urls = filter(None, (self.target.schema_registry, *self.target.metrics_urls.values()))
         addresses = parse_web_addresses(urls, "must be an http or https URL")
-        login_turns.wish_all((*self.target.connect, *addresses))
+        login_turns.retry_logins_now((*self.target.connect, *addresses))
         for pool in {self.pool, self.controllers}:
             pool.retry_now()
 
@@ -223,7 +227,7 @@ class Cluster(Generic[Maker]):
         Changes are locked, because the profile and the user's intentions were about the previous cluster.
         """
         if (
-            not isinstance(self.poll.last_error(), WrongCluster)
+            not isinstance(self.poll.last_error(), WrongClusterError)
             or not self.poll.brokers.switch_to_replacement()
         ):
             return False
@@ -242,24 +246,24 @@ class Cluster(Generic[Maker]):
             await self.controllers.close()
 
 
-async def _run_source(cluster: Cluster[Maker], source: Source) -> None:
+async def _run_source(cluster: LiveCluster[Maker], source: ClusterSource) -> None:
     """Run a source under supervision, first waiting briefly for the brokers' cluster ID so that it can be verified."""
     target = cluster.target
     if source is not cluster.poll and target.bootstrap_servers and not target.expect_cluster_id:
         with suppress(TimeoutError):
-            async with asyncio.timeout(QUICK_S):
+            async with asyncio.timeout(QUICK_TIMEOUT_S):
                 await cluster.poll.brokers.first_round.wait()
     await supervise(source, cluster.pictures)
 
 
 def require_one_cluster(poll: PollSource, zookeeper: ZooKeeperSource | None) -> None:
-    """Raise WrongCluster if the brokers, a configured controller or ZooKeeper belong to another cluster."""
-    if isinstance(error := poll.last_error(), WrongCluster):
+    """Raise WrongClusterError if the brokers, a configured controller or ZooKeeper belong to another cluster."""
+    if isinstance(error := poll.last_error(), WrongClusterError):
         raise error
     for address, message in poll.controller.foreign.items():
-        raise WrongCluster(f"{address}: {message}")
+        raise WrongClusterError(f"{address}: {message}")
     if zookeeper is not None and (mismatch := zookeeper.wrong_cluster()):
-        raise WrongCluster(mismatch)
+        raise WrongClusterError(mismatch)
 
 
 def make_cluster(
@@ -272,7 +276,7 @@ def make_cluster(
     counts_hidden: bool = False,
     ahead: HeadStart | None = None,
     follows_replacement: bool = False,
-) -> Cluster[Maker]:
+) -> LiveCluster[Maker]:
     """Create a cluster's connection pools and metadata sources, without connecting.
 
     With `follows_replacement`, it switches to another cluster that takes over the bootstrap address. That is
@@ -281,7 +285,7 @@ def make_cluster(
     """
     pictures = pictures or cast("Maker", _create_state_publisher())
     pictures.set_limits(target.limits)
-    brokers = reach(target, ahead.pool if ahead else None)
+    brokers = create_broker_lookup(target, ahead.pool if ahead else None)
     pool, zookeeper_access = brokers.pool, brokers.zookeeper
     controller_security = target.security_for_controllers()
     controllers = pool
@@ -307,14 +311,14 @@ def make_cluster(
     if zookeeper is not None:
         pool.guard.read_registrations = zookeeper.registrations
     log = _create_metadata_log_source(poll) if target.live_log else None
-    sources: list[Source] = [source for source in (log, zookeeper, poll) if source is not None]
-    return Cluster(target, pool, controllers, poll, pictures, zookeeper, sources, with_log_dirs)
+    sources: list[ClusterSource] = [source for source in (log, zookeeper, poll) if source is not None]
+    return LiveCluster(target, pool, controllers, poll, pictures, zookeeper, sources, with_log_dirs)
 
 
-def _create_state_publisher() -> PictureMaker:
-    from ktui.adapters.live.picture import PictureMaker
+def _create_state_publisher() -> StatePublisher:
+    from ktui.adapters.live.picture import StatePublisher
 
-    return PictureMaker()
+    return StatePublisher()
 
 
 def _create_metadata_log_source(poll: PollSource) -> MetadataLogSource:

@@ -13,8 +13,8 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.client.requests.sasl_handshake import enabled_mechanisms
 from ktui.adapters.common.addresses import Address, parse_addresses
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectStep, NotSupported
-from ktui.adapters.routes.route import Route
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, NotSupportedError
+from ktui.adapters.routes.route import Tunnel
 from ktui.frozen import frozen
 
 _STAGGER_S: Final = 0.25
@@ -46,12 +46,12 @@ def has_chroot(text: str) -> bool:
     return "/" in text.replace("://", "")
 
 
-async def find_entrance(
-    text: str, tls: TlsSettings, via: Route | None = None, *, timeout_s: float
+async def detect_security(
+    text: str, tls: TlsSettings, via: Tunnel | None = None, *, timeout_s: float
 ) -> DetectedSecurity:
     """Detect the brokers and their security protocol from broker addresses or a ZooKeeper address.
 
-    A ZooKeeper address may have a chroot. Raises ConfigError for an invalid address, and ConnectFailed if
+    A ZooKeeper address may have a chroot. Raises ConfigError for an invalid address, and ConnectError if
     probing fails.
     """
     if has_chroot(text):
@@ -59,7 +59,7 @@ async def find_entrance(
     brokers = parse_addresses(text, "address")
     try:
         return await _probe_brokers(brokers, tls, via, timeout_s)
-    except ConnectFailed as failure:
+    except ConnectError as failure:
         if failure.step is not ConnectStep.PROTOCOL:
             raise
         try:
@@ -69,28 +69,28 @@ async def find_entrance(
 
 
 async def _detect_via_zookeeper(
-    text: str, tls: TlsSettings, via: Route | None, timeout_s: float
+    text: str, tls: TlsSettings, via: Tunnel | None, timeout_s: float
 ) -> DetectedSecurity:
     """Find the brokers registered in ZooKeeper, and detect their security protocol."""
-    from ktui.adapters.zookeeper.cluster_lookup import look_up
+    from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
     from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
-    from ktui.adapters.zookeeper.connection.zk_config import zk_config_for
+    from ktui.adapters.zookeeper.connection.zk_config import load_zk_config
 
     ensemble = parse_ensemble(text, "address")
     for protocol in SecurityProtocol:
-        found = await look_up(
-            ensemble, zk_config_for(None, via), security_protocol=protocol, timeout_s=timeout_s
+        found = await look_up_cluster(
+            ensemble, load_zk_config(None, via), security_protocol=protocol, timeout_s=timeout_s
         )
         if found.brokers:
             detected = await _probe_brokers(found.brokers, tls, via, timeout_s)
             return DetectedSecurity(found.brokers, detected.has_tls, detected.mechanisms, str(ensemble))
-    raise ConnectFailed(
+    raise ConnectError(
         str(ensemble), ConnectStep.CONNECT, "ZooKeeper is responding, but no broker is registered"
     )
 
 
 async def _probe_brokers(
-    brokers: Sequence[Address], tls: TlsSettings, via: Route | None, timeout_s: float
+    brokers: Sequence[Address], tls: TlsSettings, via: Tunnel | None, timeout_s: float
 ) -> DetectedSecurity:
     """Probe the brokers with staggered starts, and return the security settings of the first one that responds."""
     attempts = [partial(_probe_broker, broker, tls, via, timeout_s) for broker in brokers]
@@ -104,19 +104,19 @@ async def _probe_brokers(
 
 
 async def _probe_broker(
-    broker: Address, tls: TlsSettings, via: Route | None, timeout_s: float
+    broker: Address, tls: TlsSettings, via: Tunnel | None, timeout_s: float
 ) -> tuple[bool, tuple[str, ...]]:
     """Return whether a broker uses TLS and which SASL mechanisms it offers, trying plaintext first."""
     try:
         return False, await _fetch_sasl_mechanisms(broker, Security(via=via), timeout_s)
-    except ConnectFailed as failure:
+    except ConnectError as failure:
         if failure.step not in _STEPS_AFTER_CONNECT:
             raise
         try:
             return True, await _fetch_sasl_mechanisms(
                 broker, Security(SecurityProtocol.SSL, tls=tls, via=via), timeout_s
             )
-        except ConnectFailed as tls_failure:
+        except ConnectError as tls_failure:
             raise failure if _NOT_TLS in tls_failure.reason else tls_failure from None
 
 
@@ -126,7 +126,7 @@ async def _fetch_sasl_mechanisms(broker: Address, security: Security, timeout_s:
     client = KafkaClient(pool, timeout_s=timeout_s)
     try:
         return await client.on_broker(ApiKey.SASL_HANDSHAKE, broker, enabled_mechanisms)
-    except NotSupported:
+    except NotSupportedError:
         return ()
     finally:
         await pool.close()
@@ -136,5 +136,5 @@ def _most_informative_failure(failures: Sequence[Exception]) -> Exception:
     """Return the failure of the attempt that got furthest."""
     return max(
         failures,
-        key=lambda failure: isinstance(failure, ConnectFailed) and failure.step in _STEPS_AFTER_CONNECT,
+        key=lambda failure: isinstance(failure, ConnectError) and failure.step in _STEPS_AFTER_CONNECT,
     )

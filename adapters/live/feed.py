@@ -1,7 +1,7 @@
 """Runs a live cluster on its own thread.
 
 A stalled terminal must not affect the connections to Kafka and ZooKeeper. Data crosses to the UI thread as one
-immutable `ClusterPicture`.
+immutable `ClusterState`.
 """
 
 from __future__ import annotations
@@ -14,13 +14,13 @@ from collections.abc import Awaitable, Callable, Collection, Sequence
 from math import inf
 from typing import TypeVar
 
-from ktui.adapters.changes.lock import Lock
+from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.common.yield_to_screen import ScreenPriority, yielding_loop
-from ktui.adapters.groups.view import Wanted
-from ktui.adapters.live.connect import Cluster, make_cluster
-from ktui.adapters.live.picture import ClusterPicture, OnPicture, PictureMaker
+from ktui.adapters.common.yield_to_screen import ScreenPriority, create_yielding_loop
+from ktui.adapters.groups.view import GroupInterest
+from ktui.adapters.live.connect import LiveCluster, make_cluster
+from ktui.adapters.live.picture import ClusterState, StateCallback, StatePublisher
 from ktui.aliases import method_aliases
 
 log = logging.getLogger(__name__)
@@ -35,11 +35,11 @@ class Feed:
     def __init__(self, target: ConnectionConfig) -> None:
         """Set up the cluster without connecting. Raises ConfigError if a file or value is invalid."""
         self.screen = ScreenPriority()
-        pictures = PictureMaker(self._publish, screen=self.screen, is_beside=True)
+        pictures = StatePublisher(self._publish, screen=self.screen, is_beside=True)
         pictures.problems.unclean.keep_s = inf  # in the console, the user dismisses it
-        self.cluster: Cluster = make_cluster(target, pictures)
-        self._on_picture: OnPicture = lambda picture: None
-        self.witness: OnPicture = lambda picture: None
+        self.cluster: LiveCluster = make_cluster(target, pictures)
+        self._on_picture: StateCallback = lambda picture: None
+        self.witness: StateCallback = lambda picture: None
         """A callback that receives every cluster state on the feed's thread, regardless of who displays it."""
         self._loop: asyncio.AbstractEventLoop | None = None
         self._task: asyncio.Task[None] | None = None
@@ -49,12 +49,12 @@ class Feed:
         """The calls that were submitted before the thread started."""
 
     @property
-    def lock(self) -> Lock:
+    def lock(self) -> WriteLock:
         """Return the lock that prevents changes to this cluster. The UI thread locks and unlocks it."""
         return self.cluster.lock
 
     @property
-    def picture(self) -> ClusterPicture:
+    def picture(self) -> ClusterState:
         """Return the latest cluster state."""
         return self.cluster.pictures.picture
 
@@ -72,7 +72,7 @@ class Feed:
         for call in pending:
             call()
 
-    def start(self, on_picture: OnPicture, say: Callable[[str], None] = lambda sentence: None) -> None:
+    def start(self, on_picture: StateCallback, say: Callable[[str], None] = lambda sentence: None) -> None:
         """Start delivering cluster states to `on_picture`, on the feed's thread and at most about twenty times
         a second.
         """
@@ -99,7 +99,7 @@ class Feed:
         for source in self.cluster.sources:
             self._call_on_loop(source.set_visible_topics, visible)
 
-    def look_at_groups(self, wanted: Wanted) -> None:
+    def look_at_groups(self, wanted: GroupInterest) -> None:
         """Set the groups that are on screen. No other groups are polled."""
         self._call_on_loop(self.cluster.groups.set_interest, wanted)
 
@@ -141,7 +141,7 @@ class Feed:
         """Return the polling interval of the main source, in seconds."""
         return self.cluster.period_s()
 
-    def submit(self, work: Callable[[Cluster], Awaitable[T]]) -> concurrent.futures.Future[T]:
+    def submit(self, work: Callable[[LiveCluster], Awaitable[T]]) -> concurrent.futures.Future[T]:
         """Run a coroutine with the cluster on the feed's thread, and return its future.
 
         Work that is submitted before the thread starts is queued until then.
@@ -160,7 +160,7 @@ class Feed:
 
         return asyncio.run_coroutine_threadsafe(run_work(), loop)
 
-    def _publish(self, picture: ClusterPicture) -> None:
+    def _publish(self, picture: ClusterState) -> None:
         """Pass a new cluster state to `witness` and to the subscriber."""
         self.witness(picture)
         self._on_picture(picture)
@@ -176,7 +176,7 @@ class Feed:
     def _run(self) -> None:
         """Run the feed's event loop until it is cancelled, and log any unexpected error."""
         try:
-            with asyncio.Runner(loop_factory=lambda: yielding_loop(self.screen)) as runner:
+            with asyncio.Runner(loop_factory=lambda: create_yielding_loop(self.screen)) as runner:
                 runner.run(self._main())
         except asyncio.CancelledError:
             pass

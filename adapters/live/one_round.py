@@ -11,23 +11,23 @@ from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.cluster.model import INTERNAL_TOPIC, BrokerState, ClusterSnapshot, Fault, Mode
-from ktui.adapters.cluster.problems.brokers import mismatched
+from ktui.adapters.cluster.model import INTERNAL_TOPIC, BrokerState, ClusterSnapshot, Mode, ReadFailure
+from ktui.adapters.cluster.problems.brokers import check_cluster_mismatch
 from ktui.adapters.cluster.served import ServedTopics
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoResponseError, WrongCluster
-from ktui.adapters.live.connect import Cluster, make_cluster, require_one_cluster
-from ktui.adapters.live.snapshot_maker import SnapshotMaker
+from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError, WrongClusterError
+from ktui.adapters.live.connect import LiveCluster, make_cluster, require_one_cluster
+from ktui.adapters.live.snapshot_maker import SnapshotPublisher
 from ktui.adapters.polling.head_start import HeadStart
 from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
-    from ktui.adapters.changes.operator import Operator
+    from ktui.adapters.changes.operator import ChangeExecutor
     from ktui.adapters.timeline.timeline import Timeline
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 GRACE_S: Final = 0.5
 """The extra time that lets a request hit its own timeout first, so that its error names the address and step."""
-LOOK_S: Final = 0.05
+CHECK_INTERVAL_S: Final = 0.05
 TOPICS: Final = "topics"
 """The `what` of the failure reported when the topics could not be read."""
 
@@ -38,7 +38,7 @@ class OpenCluster:
 
     def __init__(
         self,
-        cluster: Cluster[Any],
+        cluster: LiveCluster[Any],
         changed: asyncio.Event,
         *,
         with_connectors: bool = False,
@@ -47,7 +47,7 @@ class OpenCluster:
         """Start the cluster's sources. `changed` must be set whenever there is a new cluster state."""
         self._for_change = for_change
         self._cluster = cluster
-        self._publisher: SnapshotMaker = cluster.pictures
+        self._publisher: SnapshotPublisher = cluster.pictures
         self._changed = changed
         self._running = asyncio.create_task(cluster.run(with_connectors=with_connectors))
 
@@ -64,14 +64,14 @@ class OpenCluster:
         return self._cluster.zookeeper
 
     @property
-    def operator(self) -> Operator:
+    def operator(self) -> ChangeExecutor:
         return self._cluster.operator
 
     async def snapshot(self) -> ClusterSnapshot:
         """Return the latest snapshot, once every poller has succeeded or failed.
 
-        After a timeout, the snapshot is partial and its faults name the missing parts. Raises ConnectFailed if
-        neither a broker nor ZooKeeper is reachable, WrongCluster if an address leads to another cluster, and
+        After a timeout, the snapshot is partial and its faults name the missing parts. Raises ConnectError if
+        neither a broker nor ZooKeeper is reachable, WrongClusterError if an address leads to another cluster, and
         NoResponseError if not even the brokers are known by the timeout.
         """
         has_timed_out = False
@@ -123,7 +123,7 @@ class OpenCluster:
         found = (fault for fault in self.newest().faults if fault.what == INTERNAL_TOPIC)
         return replace(snapshot, faults=(*others, *found))
 
-    async def _listener_fault(self) -> Fault | None:
+    async def _listener_fault(self) -> ReadFailure | None:
         """Wait for the check of the advertised addresses, and return its failure, or None if there is none.
 
         Other commands can work without those addresses and do not wait.
@@ -145,7 +145,7 @@ class OpenCluster:
         reported = {(fault.what, fault.where) for fault in snapshot.faults}
         timeout_message = f"timed out after {self.target.timeout_s:g} s"
         timeouts = [
-            Fault(*key, f"{timeout_message}{remaining}; increase --timeout", time.time())
+            ReadFailure(*key, f"{timeout_message}{remaining}; increase --timeout", time.time())
             for key, remaining in pending.items()
             if key not in reported
         ]
@@ -185,7 +185,7 @@ class OpenCluster:
             async with asyncio.timeout(self.target.timeout_s + GRACE_S):
                 while not self._has_basic_metadata(with_names=with_names):
                     self._raise_if_failed()
-                    await asyncio.sleep(LOOK_S)
+                    await asyncio.sleep(CHECK_INTERVAL_S)
         except TimeoutError:
             self._raise_if_failed()
             if not self._publisher.snapshot().brokers_loaded:
@@ -229,15 +229,15 @@ class OpenCluster:
         return (
             zookeeper is not None
             and zookeeper.last_error() is None
-            and isinstance(self._cluster.poll.last_error(), ConnectFailed)
+            and isinstance(self._cluster.poll.last_error(), ConnectError)
         )
 
     def _raise_if_wrong_cluster(self) -> None:
-        """Raise WrongCluster if a source or, unless opened for a change, any address belongs to another cluster."""
+        """Raise WrongClusterError if a source or, unless opened for a change, any address belongs to another cluster."""
         require_one_cluster(self._cluster.poll, self._cluster.zookeeper)
         if not self._for_change:
-            for problem in mismatched(self._publisher.snapshot()):
-                raise WrongCluster(problem.reason)
+            for problem in check_cluster_mismatch(self._publisher.snapshot()):
+                raise WrongClusterError(problem.reason)
 
     def _raise_if_failed(self) -> None:
         """Raise an error if this is the wrong cluster, or if no source responds and no brokers are known."""
@@ -255,7 +255,7 @@ class OpenCluster:
         pending[0].cancel()
 
 
-def with_topics(snapshot: ClusterSnapshot) -> ClusterSnapshot:
+def require_topics(snapshot: ClusterSnapshot) -> ClusterSnapshot:
     """Return the snapshot, or raise NoResponseError if its topics were not read.
 
     This keeps the caller from concluding that there are no topics.
@@ -266,11 +266,11 @@ def with_topics(snapshot: ClusterSnapshot) -> ClusterSnapshot:
     raise NoResponseError("the topics could not be read" + "".join(reasons[:1]))
 
 
-def _create_state_publisher(changed: asyncio.Event) -> SnapshotMaker:
+def _create_state_publisher(changed: asyncio.Event) -> SnapshotPublisher:
     """Create a state publisher that sets `changed` for each new cluster state."""
-    from ktui.adapters.live.picture import PictureMaker
+    from ktui.adapters.live.picture import StatePublisher
 
-    return PictureMaker(lambda picture: changed.set())
+    return StatePublisher(lambda picture: changed.set())
 
 
 @asynccontextmanager
@@ -301,7 +301,7 @@ async def open_cluster(
     reads a single snapshot starts faster without it.
     """
     changed = asyncio.Event()
-    publisher = _create_state_publisher(changed) if with_timeline else SnapshotMaker(changed.set)
+    publisher = _create_state_publisher(changed) if with_timeline else SnapshotPublisher(changed.set)
     live_cluster = make_cluster(
         target,
         publisher,

@@ -1,4 +1,4 @@
-"""Combines the events of a cluster's sources into one `ClusterPicture`, of which only the latest is kept.
+"""Combines the events of a cluster's sources into one `ClusterState`, of which only the latest is kept.
 
 For a large cluster this takes a few tenths of a second. The console does it on a worker thread, so that no
 response has to wait and the work need not be split up. One state is built at a time, from all updates received
@@ -19,45 +19,49 @@ from typing import Final, Protocol
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.garbage import WORTH_KEEPING, keep_what_is_loaded, kept
+from ktui.adapters.common.garbage import (
+    CONSOLE_MIN_OBJECTS_TO_FREEZE,
+    freeze_allocations,
+    freeze_loaded_objects,
+)
 from ktui.adapters.common.yield_to_screen import ScreenPriority
-from ktui.adapters.connectors.model import NOT_ASKED, ConnectorsView
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.live.reducer import Reducer
+from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
+from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.live.snapshot_maker import BATCH_S as BATCH_S
-from ktui.adapters.live.snapshot_maker import HELD_S, MOMENT_S, SnapshotMaker
-from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
-from ktui.adapters.problems.limits import OwnLimits
-from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
-from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineView
+from ktui.adapters.live.snapshot_maker import COALESCE_S, HOLD_CHECK_INTERVAL_S, SnapshotPublisher
+from ktui.adapters.problems.book import NOT_CHECKED, ProblemsSnapshot
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.adapters.timeline.timeline import Timeline
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 log = logging.getLogger(__name__)
 
-LOST_S: Final = 2.0
+RESYNC_DELAY_S: Final = 2.0
 """The delay after an internal error before the full state is requested again. Each further failure doubles it."""
-MOST_LOST_S: Final = 60.0
+MAX_RESYNC_DELAY_S: Final = 60.0
 
 
 @frozen
-class ClusterPicture:
+class ClusterState:
     """Everything that the UI shows about a cluster: metadata, rates, groups, timeline, connectors and problems.
 
     A part that has not changed is the same object as in the previous state.
     """
 
     snapshot: ClusterSnapshot = field(default_factory=ClusterSnapshot)
-    rates: RatesView = EMPTY_VIEW
-    groups: GroupsView = EMPTY_GROUPS
-    timeline: TimelineView = EMPTY_TIMELINE
-    connectors: ConnectorsView = NOT_ASKED
-    problems: ProblemsView = NOT_LOOKED
+    rates: RatesSnapshot = EMPTY_RATES
+    groups: GroupsSnapshot = EMPTY_GROUPS
+    timeline: TimelineSnapshot = EMPTY_TIMELINE
+    connectors: ConnectorsSnapshot = CONNECT_NOT_CONFIGURED
+    problems: ProblemsSnapshot = NOT_CHECKED
     """All current problems, derived from the other parts."""
 
-    def is_same(self, other: ClusterPicture) -> bool:
+    def is_same(self, other: ClusterState) -> bool:
         """Return whether every part is the same object in both states."""
         return (
             self.snapshot is other.snapshot
@@ -68,7 +72,7 @@ class ClusterPicture:
             and self.problems is other.problems
         )
 
-    def is_only_later(self, before: ClusterPicture) -> bool:
+    def is_only_later(self, before: ClusterState) -> bool:
         """Return whether everything except the snapshot is unchanged, apart from the time of the rates."""
         return (
             self.groups is before.groups
@@ -79,19 +83,19 @@ class ClusterPicture:
         )
 
 
-OnPicture = Callable[[ClusterPicture], None]
+StateCallback = Callable[[ClusterState], None]
 
 
-class PictureListener(Protocol):
+class StateListener(Protocol):
     """A listener that receives the events and rates behind each cluster state, and then the state itself."""
 
     def events(self, events: Sequence[ClusterEvent]) -> None:
         """Receive a batch of events after it has been applied."""
 
-    def rates(self, view: RatesView) -> None:
+    def rates(self, view: RatesSnapshot) -> None:
         """Receive new throughput rates."""
 
-    def picture(self, picture: ClusterPicture) -> None:
+    def picture(self, picture: ClusterState) -> None:
         """Receive the cluster state after the events that produced it. It may be the same object as before."""
 
 
@@ -100,35 +104,35 @@ class _PendingUpdates:
     """The updates that have arrived since the last cluster state was started."""
 
     events: Sequence[ClusterEvent]
-    rates: RatesView
-    groups: GroupsView
-    connectors: ConnectorsView
+    rates: RatesSnapshot
+    groups: GroupsSnapshot
+    connectors: ConnectorsSnapshot
     seen_at: float
 
 
 @method_aliases(between_pictures="run_with_reducer", stop_telling="remove_listener")
-class PictureMaker(SnapshotMaker):
+class StatePublisher(SnapshotPublisher):
     """An event sink for all sources that builds the cluster state and publishes it at most every 50 ms.
 
     It runs on the sources' event loop.
     """
 
-    reducer: Reducer
+    reducer: TimelineReducer
 
     def __init__(
         self,
-        on_picture: OnPicture = lambda picture: None,
+        on_picture: StateCallback = lambda picture: None,
         *,
         screen: ScreenPriority | None = None,
         is_beside: bool = False,
     ) -> None:
         """Set `is_beside` to build states on a worker thread, so that the event loop does not wait for them."""
         screen = screen or ScreenPriority()
-        super().__init__(reducer=Reducer(screen=screen))
-        self.problems = ProblemWatch(screen)
-        self.picture = ClusterPicture()
+        super().__init__(reducer=TimelineReducer(screen=screen))
+        self.problems = ProblemDetector(screen)
+        self.picture = ClusterState()
         self._on_picture = on_picture
-        self._listeners: list[PictureListener] = []
+        self._listeners: list[StateListener] = []
         self._rates, self._groups = self.picture.rates, self.picture.groups
         self._connectors = self.picture.connectors
         self._uses_worker_thread = is_beside
@@ -137,7 +141,7 @@ class PictureMaker(SnapshotMaker):
         self._deferred: list[Callable[[], None]] = []
         self._timeline_timer: asyncio.TimerHandle | None = None
         self._resync_timer: asyncio.TimerHandle | None = None
-        self._resync_delay_s = LOST_S
+        self._resync_delay_s = RESYNC_DELAY_S
         self._resynced_at = -inf
         self._problem_timer: asyncio.TimerHandle | None = None
 
@@ -145,30 +149,30 @@ class PictureMaker(SnapshotMaker):
     def timeline(self) -> Timeline:
         return self.reducer.timeline
 
-    def set_limits(self, limits: OwnLimits) -> None:
+    def set_limits(self, limits: ProblemLimits) -> None:
         """Apply the profile's limits to the list of problems."""
         self.problems.limits = limits
 
-    def listen(self, listener: PictureListener) -> None:
+    def listen(self, listener: StateListener) -> None:
         """Add a listener for events, rates and cluster states."""
         self._listeners.append(listener)
 
-    def remove_listener(self, listener: PictureListener) -> None:
+    def remove_listener(self, listener: StateListener) -> None:
         self._listeners = [other for other in self._listeners if other is not listener]
 
-    def take_rates(self, view: RatesView) -> None:
+    def take_rates(self, view: RatesSnapshot) -> None:
         """Store new rates, pass them to the listeners, and schedule a new cluster state."""
         self._rates = view
         for listener in self._listeners:
             listener.rates(view)
         self._schedule_update()
 
-    def take_groups(self, view: GroupsView) -> None:
+    def take_groups(self, view: GroupsSnapshot) -> None:
         """Store new consumer group data and schedule a new cluster state."""
         self._groups = view
         self._schedule_update()
 
-    def take_connectors(self, view: ConnectorsView) -> None:
+    def take_connectors(self, view: ConnectorsSnapshot) -> None:
         """Store new connector data and schedule a new cluster state."""
         self._connectors = view
         self._schedule_update()
@@ -185,14 +189,14 @@ class PictureMaker(SnapshotMaker):
         is_due, self._is_due = self._is_due, True
         if not (is_due or self._is_building):
             loop = asyncio.get_running_loop()
-            loop.call_at(max(loop.time() + MOMENT_S, self._next_at), self._run_scheduled_update)
+            loop.call_at(max(loop.time() + COALESCE_S, self._next_at), self._run_scheduled_update)
 
     def _run_scheduled_update(self) -> None:
         """Build the next state if one is due, on the worker thread if enabled. Retry shortly while `is_held`."""
         if self._is_building or not self._is_due:
             return
         if self.is_held():
-            asyncio.get_running_loop().call_later(HELD_S, self._run_scheduled_update)
+            asyncio.get_running_loop().call_later(HOLD_CHECK_INTERVAL_S, self._run_scheduled_update)
         elif self._uses_worker_thread:
             self._is_due, self._is_building, updates = False, True, self._take_pending_updates()
             future = daemon_thread.start(partial(self._build_state, updates), "ktui-picture")
@@ -206,7 +210,7 @@ class PictureMaker(SnapshotMaker):
         self._publish(updates, *self._build_state(updates))
 
     def _on_state_built(
-        self, updates: _PendingUpdates, future: asyncio.Future[tuple[ClusterPicture, bool] | Exception]
+        self, updates: _PendingUpdates, future: asyncio.Future[tuple[ClusterState, bool] | Exception]
     ) -> None:
         """Run the deferred work and publish the worker thread's result, then schedule the next state if one is due."""
         self._is_building = False
@@ -229,8 +233,8 @@ class PictureMaker(SnapshotMaker):
         events, self._pending_events = self._pending_events, []
         return _PendingUpdates(events, self._rates, self._groups, self._connectors, time.time())
 
-    @kept(least=WORTH_KEEPING)
-    def _build_state(self, updates: _PendingUpdates) -> tuple[ClusterPicture, bool]:
+    @freeze_allocations(least=CONSOLE_MIN_OBJECTS_TO_FREEZE)
+    def _build_state(self, updates: _PendingUpdates) -> tuple[ClusterState, bool]:
         """Return the next cluster state, and whether all events were applied.
 
         This can run on any thread, because it does not use the event loop.
@@ -254,18 +258,20 @@ class PictureMaker(SnapshotMaker):
         except Exception:
             log.exception("failed to check for problems")
             problems = before.problems.outdated()
-        picture = ClusterPicture(
+        picture = ClusterState(
             snapshot, updates.rates, updates.groups, timeline, updates.connectors, problems
         )
-        return before if picture.is_same(before) else prepared(picture), is_complete
+        return before if picture.is_same(before) else precompute_totals(picture), is_complete
 
-    def _publish(self, updates: _PendingUpdates, picture: ClusterPicture, is_complete: bool) -> None:
+    def _publish(self, updates: _PendingUpdates, picture: ClusterState, is_complete: bool) -> None:
         """Notify the listeners, publish the state if it is new, and schedule a resync if events were lost."""
         loop, before = asyncio.get_running_loop(), self.picture
         self._next_at = loop.time() + BATCH_S
         if not is_complete and self._resync_timer is None:
-            has_failed_again = loop.time() - self._resynced_at < MOST_LOST_S
-            self._resync_delay_s = min(2 * self._resync_delay_s, MOST_LOST_S) if has_failed_again else LOST_S
+            has_failed_again = loop.time() - self._resynced_at < MAX_RESYNC_DELAY_S
+            self._resync_delay_s = (
+                min(2 * self._resync_delay_s, MAX_RESYNC_DELAY_S) if has_failed_again else RESYNC_DELAY_S
+            )
             self._resync_timer = loop.call_later(self._resync_delay_s, self._resync)
         self._schedule_timeline_flush()
         self._schedule_problem_check()
@@ -277,7 +283,7 @@ class PictureMaker(SnapshotMaker):
             return
         self.picture = picture
         if picture.snapshot.is_loaded and not before.snapshot.is_loaded:
-            keep_what_is_loaded()
+            freeze_loaded_objects()
         self._on_picture(picture)
 
     def _schedule_problem_check(self) -> None:
@@ -313,7 +319,7 @@ class PictureMaker(SnapshotMaker):
         self._schedule_update()
 
 
-def prepared(picture: ClusterPicture) -> ClusterPicture:
+def precompute_totals(picture: ClusterState) -> ClusterState:
     """Compute and cache the totals over all topics on this thread, so that the UI does not wait for them."""
     topics = picture.snapshot.topics
     _ = topics.partition_count, topics.health, topics.shares, len(topics)

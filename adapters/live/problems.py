@@ -13,52 +13,64 @@ from ktui.adapters.cluster.model import (
     VERSIONS,
     BrokerState,
     ClusterSnapshot,
-    is_same_but_quorum,
+    is_same_except_quorum,
 )
-from ktui.adapters.cluster.problems.brokers import away, mismatched, unreachable
-from ktui.adapters.cluster.problems.controllers import controllers
-from ktui.adapters.cluster.problems.internal_topics import internal_topics
-from ktui.adapters.cluster.problems.moves import moves
-from ktui.adapters.cluster.problems.notes import deletion_waits, leaders_away, one_copy, versions_differ
-from ktui.adapters.cluster.problems.partitions import unexplained
-from ktui.adapters.cluster.problems.storage import storage
+from ktui.adapters.cluster.problems.brokers import (
+    check_cluster_mismatch,
+    check_cluster_unreachable,
+    check_down_brokers,
+)
+from ktui.adapters.cluster.problems.controllers import check_controllers
+from ktui.adapters.cluster.problems.internal_topics import check_internal_topics
+from ktui.adapters.cluster.problems.moves import check_stalled_reassignments
+from ktui.adapters.cluster.problems.notes import (
+    check_blocked_deletions,
+    check_mixed_versions,
+    check_preferred_leaders,
+    check_single_replica_topics,
+)
+from ktui.adapters.cluster.problems.partitions import check_unhealthy_partitions
+from ktui.adapters.cluster.problems.storage import check_log_directories
 from ktui.adapters.cluster.problems.unclean import UncleanProblems
-from ktui.adapters.cluster.problems.warnings import certificates, throttles
+from ktui.adapters.cluster.problems.warnings import check_certificate_expiry, check_leftover_throttles
 from ktui.adapters.common.yield_to_screen import ScreenPriority
 from ktui.adapters.connectors import problems as of_connectors
-from ktui.adapters.connectors.model import NOT_ASKED, ConnectorsView
+from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
 from ktui.adapters.groups.problems import GroupProblems
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
-from ktui.adapters.problems.book import ProblemBook, ProblemsView
-from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
+from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.problems.book import ProblemsSnapshot, ProblemTracker
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.adapters.problems.model import Problem
 from ktui.aliases import method_aliases
 
-OF_THE_MOMENT: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (controllers, certificates)
-"""The checks that depend on the time, or on the controllers' positions in the constantly growing metadata log."""
-OF_THE_CLUSTER: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (
-    unreachable,
-    mismatched,
-    away,
-    storage,
-    internal_topics,
-    throttles,
-    versions_differ,
-    leaders_away,
+TIME_DEPENDENT_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (
+    check_controllers,
+    check_certificate_expiry,
 )
-MOST_NAMED: Final = 3
+"""The checks that depend on the time, or on the controllers' positions in the constantly growing metadata log."""
+CLUSTER_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (
+    check_cluster_unreachable,
+    check_cluster_mismatch,
+    check_down_brokers,
+    check_log_directories,
+    check_internal_topics,
+    check_leftover_throttles,
+    check_mixed_versions,
+    check_preferred_leaders,
+)
+MAX_NAMED_BROKERS: Final = 3
 """The maximum number of unresponsive brokers to name. Above this, only their count is given."""
-BY_TOPIC: Final[tuple[Callable[[ClusterSnapshot, OwnLimits], Iterator[Problem]], ...]] = (
-    unexplained,
-    moves,
-    one_copy,
-    deletion_waits,
+TOPIC_CHECKS: Final[tuple[Callable[[ClusterSnapshot, ProblemLimits], Iterator[Problem]], ...]] = (
+    check_unhealthy_partitions,
+    check_stalled_reassignments,
+    check_single_replica_topics,
+    check_blocked_deletions,
 )
 """The per-topic checks. Each combines its excess topics into one problem, leaving out those that the user ignores."""
 
 
 @method_aliases(look="check")
-class ProblemWatch:
+class ProblemDetector:
     """A detector that runs all problem checks on a cluster's state, skipping the parts that have not changed."""
 
     def __init__(self, screen: ScreenPriority | None = None) -> None:
@@ -66,7 +78,7 @@ class ProblemWatch:
         """The limits that the user has set."""
         self.unclean = UncleanProblems()
         self._screen = screen or ScreenPriority()
-        self._tracker = ProblemBook()
+        self._tracker = ProblemTracker()
         self._groups = GroupProblems()
         self._last_inputs: tuple[object, ...] = ()
         self.changes_at = inf
@@ -77,11 +89,11 @@ class ProblemWatch:
     def check(
         self,
         snapshot: ClusterSnapshot,
-        groups: GroupsView = EMPTY_GROUPS,
-        connectors: ConnectorsView = NOT_ASKED,
+        groups: GroupsSnapshot = EMPTY_GROUPS,
+        connectors: ConnectorsSnapshot = CONNECT_NOT_CONFIGURED,
         *,
         now: float,
-    ) -> ProblemsView:
+    ) -> ProblemsSnapshot:
         """Return the current problems of the cluster, its groups and its connectors. `now` is in seconds since
         the epoch.
         """
@@ -91,23 +103,25 @@ class ProblemWatch:
             return self._tracker.view
         if not self._last_inputs or self._last_inputs[0] is not snapshot:
             self._check_snapshot(snapshot)
-        self._last_inputs, self.changes_at = inputs, of_connectors.changes_at(connectors, now)
-        found = [problem for check in OF_THE_MOMENT for problem in check(snapshot)] + self._cluster_problems
+        self._last_inputs, self.changes_at = inputs, of_connectors.next_escalation_time(connectors, now)
+        found = [
+            problem for check in TIME_DEPENDENT_CHECKS for problem in check(snapshot)
+        ] + self._cluster_problems
         found += self.unclean.current(snapshot.unclean_elections, self.limits, now)
         self.changes_at = min(self.changes_at, self.unclean.changes_at)
         found += of_connectors.connector_problems(connectors, now)
-        found += self._groups.detect(groups, snapshot, of_connectors.keys_by_group(connectors))
+        found += self._groups.detect(groups, snapshot, of_connectors.problem_keys_by_group(connectors))
         gaps = [*_unchecked_parts(snapshot)]
         gaps += () if self._groups.is_known else ("groups",)
-        gaps += () if of_connectors.are_known(connectors) else ("connectors",)
+        gaps += () if of_connectors.are_connectors_known(connectors) else ("connectors",)
         return self._tracker.take(self.limits.filter_problems(found, now), gaps, now)
 
     def _check_snapshot(self, snapshot: ClusterSnapshot) -> None:
         """Rerun the cluster and topic checks, unless only the quorum has changed since the last snapshot."""
-        if self._checked_snapshot is None or not is_same_but_quorum(snapshot, self._checked_snapshot):
+        if self._checked_snapshot is None or not is_same_except_quorum(snapshot, self._checked_snapshot):
             paced, limits = self._screen.iterate, self.limits
-            found = [problem for check in paced(OF_THE_CLUSTER) for problem in check(snapshot)]
-            found += [problem for check in paced(BY_TOPIC) for problem in check(snapshot, limits)]
+            found = [problem for check in paced(CLUSTER_CHECKS) for problem in check(snapshot)]
+            found += [problem for check in paced(TOPIC_CHECKS) for problem in check(snapshot, limits)]
             self._cluster_problems = found
         self._checked_snapshot = snapshot
 
@@ -141,4 +155,4 @@ def _unresponsive_broker_labels(snapshot: ClusterSnapshot) -> Iterator[str]:
     unresponsive = {fault.where for fault in snapshot.faults if fault.what == VERSIONS}
     up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
     found = [f"broker {broker}" for broker in up if f"broker {broker}" in unresponsive]
-    yield from found if len(found) <= MOST_NAMED else (f"{len(found)} brokers",)
+    yield from found if len(found) <= MAX_NAMED_BROKERS else (f"{len(found)} brokers",)

@@ -21,8 +21,8 @@ from ktui.adapters.cluster.events import (
     VersionsInferred,
 )
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.cluster.reducer_memory import Memory
-from ktui.adapters.cluster.source_states import BEST_FIRST
+from ktui.adapters.cluster.reducer_memory import ReducerCheckpoint
+from ktui.adapters.cluster.source_states import SOURCE_PRIORITY
 from ktui.adapters.common.yield_to_screen import ScreenPriority
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from ktui.adapters.timeline.feed import TimelineFeed
@@ -31,7 +31,7 @@ from ktui.aliases import method_aliases
 
 
 @method_aliases(memory="checkpoint", recalling="from_checkpoint")
-class Reducer(SnapshotReducer):
+class TimelineReducer(SnapshotReducer):
     """A snapshot reducer that also records each change in a timeline, event by event."""
 
     def __init__(
@@ -46,10 +46,10 @@ class Reducer(SnapshotReducer):
         self.timeline = timeline or Timeline(screen=screen)
         self._observer = TimelineFeed(self._sources, self.timeline)
 
-    def checkpoint(self) -> Memory:
+    def checkpoint(self) -> ReducerCheckpoint:
         """Return all state that future snapshots depend on, so that another reducer can resume from it."""
         snapshot = self.snapshot
-        return Memory(
+        return ReducerCheckpoint(
             tuple(self._state_as_events(snapshot)),
             snapshot.revision,
             snapshot.taken_at,
@@ -60,9 +60,9 @@ class Reducer(SnapshotReducer):
         )
 
     @staticmethod
-    def from_checkpoint(memory: Memory, timeline: Timeline | None = None) -> Reducer:
+    def from_checkpoint(memory: ReducerCheckpoint, timeline: Timeline | None = None) -> TimelineReducer:
         """Create a reducer that resumes from saved state, with a timeline that starts at that point."""
-        reducer = Reducer(timeline=timeline)
+        reducer = TimelineReducer(timeline=timeline)
         reducer._last_controller = memory.controller
         reducer._brokers.recall(memory.brokers)
         reducer._problems.recall(memory.troubles)
@@ -83,7 +83,7 @@ class Reducer(SnapshotReducer):
         yield from self._modes.to_events(snapshot)
         yield MovingChanged(stamp(), self._moving)
         yield SettingsChanged(stamp(), dict(self._settings))
-        for source in BEST_FIRST:  # polled topics would be dropped if the metadata log came after them
+        for source in SOURCE_PRIORITY:  # polled topics would be dropped if the metadata log came after them
             if source in self._sources.views:
                 yield self._sources.views[source].to_event(stamp(source))
         if snapshot.leader_candidates:

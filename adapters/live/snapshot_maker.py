@@ -1,6 +1,6 @@
 """Collects the events of a cluster's sources and reduces them in batches.
 
-This is all that a one-shot command needs. `PictureMaker` adds the timeline, rates, groups, connectors and
+This is all that a one-shot command needs. `StatePublisher` adds the timeline, rates, groups, connectors and
 problems.
 """
 
@@ -15,21 +15,21 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 
 if TYPE_CHECKING:
-    from ktui.adapters.connectors.model import ConnectorsView
-    from ktui.adapters.groups.view import GroupsView
-    from ktui.adapters.problems.limits import OwnLimits
-    from ktui.adapters.rates.view import RatesView
+    from ktui.adapters.connectors.model import ConnectorsSnapshot
+    from ktui.adapters.groups.view import GroupsSnapshot
+    from ktui.adapters.problems.limits import ProblemLimits
+    from ktui.adapters.rates.view import RatesSnapshot
     from ktui.adapters.timeline.timeline import Timeline
 
 BATCH_S: Final = 0.05
 """The minimum interval between batches. Events that arrive sooner wait for the next batch."""
-MOMENT_S: Final = 0.005
+COALESCE_S: Final = 0.005
 """The delay before the first event after a pause is reduced, so that events right behind it join the batch."""
-HELD_S: Final = 0.002
+HOLD_CHECK_INTERVAL_S: Final = 0.002
 """The interval at which a postponed batch checks whether it may run."""
 
 
-class SnapshotMaker:
+class SnapshotPublisher:
     """An event sink for all sources that reduces their events in batches and keeps only the latest snapshot.
 
     It runs on the sources' event loop.
@@ -65,16 +65,16 @@ class SnapshotMaker:
         if self._pending_events:
             self._schedule_update()
 
-    def set_limits(self, limits: OwnLimits) -> None:
+    def set_limits(self, limits: ProblemLimits) -> None:
         """Ignore the profile's limits: no problems are tracked here."""
 
-    def take_rates(self, view: RatesView) -> None:
+    def take_rates(self, view: RatesSnapshot) -> None:
         """Ignore rates, which are not part of a snapshot."""
 
-    def take_groups(self, view: GroupsView) -> None:
+    def take_groups(self, view: GroupsSnapshot) -> None:
         """Ignore groups, which are not part of a snapshot."""
 
-    def take_connectors(self, view: ConnectorsView) -> None:
+    def take_connectors(self, view: ConnectorsSnapshot) -> None:
         """Ignore connectors, which are not part of a snapshot."""
 
     def run_with_reducer(self, work: Callable[[], None]) -> None:
@@ -91,12 +91,12 @@ class SnapshotMaker:
         """Schedule the next batch, unless one is already scheduled."""
         if not self._is_due:
             self._is_due, loop = True, asyncio.get_running_loop()
-            loop.call_at(max(loop.time() + MOMENT_S, self._next_at), self._run_scheduled_update)
+            loop.call_at(max(loop.time() + COALESCE_S, self._next_at), self._run_scheduled_update)
 
     def _run_scheduled_update(self) -> None:
         """Reduce the scheduled batch, or retry shortly while `is_held` returns True."""
         if self._is_due and self.is_held():
-            asyncio.get_running_loop().call_later(HELD_S, self._run_scheduled_update)
+            asyncio.get_running_loop().call_later(HOLD_CHECK_INTERVAL_S, self._run_scheduled_update)
         elif self._is_due:
             self._reduce()
 

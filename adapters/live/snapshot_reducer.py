@@ -10,8 +10,8 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final, assert_never
 
-from ktui.adapters.cluster.broker_registry import BrokerRegistry, as_seen_by_us
-from ktui.adapters.cluster.cluster_mode import KindsTold
+from ktui.adapters.cluster.broker_registry import BrokerRegistry, merge_polled_brokers
+from ktui.adapters.cluster.cluster_mode import ClusterModeTracker
 from ktui.adapters.cluster.disk_sizes import SizeStore
 from ktui.adapters.cluster.elections import CandidatesByTopic
 from ktui.adapters.cluster.events import (
@@ -36,18 +36,25 @@ from ktui.adapters.cluster.events import (
     TopicsReplaced,
     VersionsInferred,
 )
-from ktui.adapters.cluster.min_isr import any_strict
-from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Controller, Mode, is_same
-from ktui.adapters.cluster.problem_times import ProblemTimes
+from ktui.adapters.cluster.min_isr import any_strict_min_isr
+from ktui.adapters.cluster.model import (
+    Broker,
+    BrokerState,
+    ClusterSnapshot,
+    Controller,
+    Mode,
+    is_same_snapshot,
+)
+from ktui.adapters.cluster.problem_times import PartitionProblemTracker
 from ktui.adapters.cluster.reducer_observer import ReducerObserver
 from ktui.adapters.cluster.served import ServedTopics
-from ktui.adapters.cluster.source_states import SourcesHeld
+from ktui.adapters.cluster.source_states import SourceStateStore
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.cluster.topics_of_source import Pair
+from ktui.adapters.cluster.topics_of_source import TopicDiff
 from ktui.adapters.common.yield_to_screen import ScreenPriority
 
-CONTROLLER_BEST_FIRST: Final = ("quorum", "zookeeper", "metadata")
-BEFORE_A_MIGRATION: Final = ("zookeeper", "metadata", "quorum")
+CONTROLLER_SOURCE_PRIORITY: Final = ("quorum", "zookeeper", "metadata")
+ZOOKEEPER_CONTROLLER_SOURCE_PRIORITY: Final = ("zookeeper", "metadata", "quorum")
 
 
 @dataclass(slots=True)
@@ -74,7 +81,7 @@ class SnapshotReducer:
     ) -> None:
         screen = screen or ScreenPriority()
         self.snapshot = snapshot or ClusterSnapshot()
-        self._sources = SourcesHeld(screen)
+        self._sources = SourceStateStore(screen)
         self._settings: dict[str, TopicSettings] = {}
         self._is_strict = False
         """Whether any running broker rejects writes if there are fewer replicas than min.insync.replicas."""
@@ -83,11 +90,11 @@ class SnapshotReducer:
         self._last_controller: Controller | None = None
         """The last known controller, which is kept while there is none during an election."""
         self._candidates: CandidatesByTopic = {}
-        self._modes = KindsTold()
+        self._modes = ClusterModeTracker()
         self._brokers = BrokerRegistry()
         self._sizes = SizeStore(screen)
         self._served = ServedTopics(screen)
-        self._problems = ProblemTimes(screen)
+        self._problems = PartitionProblemTracker(screen)
         self._observer = ReducerObserver()
 
     def apply(self, events: Sequence[ClusterEvent]) -> ClusterSnapshot:
@@ -172,7 +179,7 @@ class SnapshotReducer:
         """
         registered = (broker for brokers in self._sources.registered.values() for broker in brokers)
         up = {broker.id for broker in registered if broker.state is BrokerState.UP}
-        is_strict = any_strict(self._brokers.versions.get(broker) for broker in up)
+        is_strict = any_strict_min_isr(self._brokers.versions.get(broker) for broker in up)
         if is_strict is not self._is_strict:
             self._is_strict = is_strict
             self._store_settings(
@@ -287,7 +294,7 @@ class SnapshotReducer:
         brokers_owner = self._sources.brokers_owner(mode)
         registered = self._sources.registered[brokers_owner] if brokers_owner else None
         if brokers_owner is SourceName.METADATA_LOG and registered is not None:
-            registered = as_seen_by_us(registered, self._sources.registered.get(SourceName.POLL))
+            registered = merge_polled_brokers(registered, self._sources.registered.get(SourceName.POLL))
         if brokers_owner is SourceName.POLL and registered is not None and self._sources.is_unanswered:
             registered = tuple(replace(broker, state=BrokerState.MISSING) for broker in registered)
         brokers = self._brokers.update(registered, reported_topics.shares if is_loaded else {}, seen_at)
@@ -313,7 +320,7 @@ class SnapshotReducer:
             leader_candidates=self._candidates,
             unclean_elections=self._observer.unclean_elections,
         )
-        if is_same(candidate, before):
+        if is_same_snapshot(candidate, before):
             return before
         return replace(candidate, revision=before.revision + 1, taken_at=seen_at)
 
@@ -331,7 +338,7 @@ class SnapshotReducer:
 
     def _best_controller_report(self, mode: Mode) -> _ControllerReport:
         """Return the most authoritative controller report. A quorum that has not taken over yet ranks last."""
-        order = BEFORE_A_MIGRATION if mode is Mode.ZOOKEEPER else CONTROLLER_BEST_FIRST
+        order = ZOOKEEPER_CONTROLLER_SOURCE_PRIORITY if mode is Mode.ZOOKEEPER else CONTROLLER_SOURCE_PRIORITY
         for origin in order:
             report = self._controllers.get(origin)
             is_stale = origin == "zookeeper" and self._sources.is_stale(SourceName.ZOOKEEPER, "controller")
@@ -354,7 +361,7 @@ class SnapshotReducer:
         return replace(controller, endpoint=endpoint, since=since)
 
 
-def _is_permission_change(diff: Pair, names: Collection[str]) -> bool:
+def _is_permission_change(diff: TopicDiff, names: Collection[str]) -> bool:
     """Return whether a topic appeared or disappeared only because the principal's permissions changed."""
     added = diff.after if diff.before is None else None
     removed = diff.before if diff.after is None else None

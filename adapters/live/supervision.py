@@ -10,16 +10,16 @@ from collections.abc import Awaitable, Callable
 from typing import Final
 
 from ktui.adapters.cluster.events import SourceName, SourceState, Stamp
-from ktui.adapters.cluster.source import Sink, Source
+from ktui.adapters.cluster.source import ClusterSource, EventSink
 from ktui.adapters.common.errors import AdapterError
 
 log = logging.getLogger(__name__)
 
-RESTART_S: Final = 1.0
-RESTART_MOST_S: Final = 15.0
+RESTART_DELAY_S: Final = 1.0
+MAX_RESTART_DELAY_S: Final = 15.0
 
 
-async def supervise(source: Source, sink: Sink, *, pause_s: float = RESTART_S) -> None:
+async def supervise(source: ClusterSource, sink: EventSink, *, pause_s: float = RESTART_DELAY_S) -> None:
     """Run a source until cancelled, reporting each failure to the sink and restarting it with exponential backoff."""
 
     def report(reason: str | None) -> None:
@@ -30,7 +30,7 @@ async def supervise(source: Source, sink: Sink, *, pause_s: float = RESTART_S) -
 
 
 async def supervise_watch(
-    name: str, run: Callable[[], Awaitable[None]], sink: Sink, *, pause_s: float = RESTART_S
+    name: str, run: Callable[[], Awaitable[None]], sink: EventSink, *, pause_s: float = RESTART_DELAY_S
 ) -> None:
     """Run a group or connector watcher until cancelled, reporting each failure and restarting it with backoff.
 
@@ -62,9 +62,9 @@ async def _keep_running(
         except Exception as error:
             log.exception("%s failed", name)
             reason = f"unexpected {type(error).__name__}; see the log"
-        if time.monotonic() - started > RESTART_MOST_S:
+        if time.monotonic() - started > MAX_RESTART_DELAY_S:
             delay_s = pause_s
         report(reason)
         await asyncio.sleep(delay_s * random.uniform(0.8, 1.2))
-        delay_s = min(delay_s * 2, RESTART_MOST_S)
+        delay_s = min(delay_s * 2, MAX_RESTART_DELAY_S)
         report(None)

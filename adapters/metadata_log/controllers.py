@@ -14,29 +14,29 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.describe_quorum import describe_quorum
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.polling.configured import configured_controllers, voters_in
+from ktui.adapters.polling.configured import fetch_configured_controllers, parse_voters
 from ktui.adapters.polling.poller import PollState
 from ktui.aliases import method_aliases
 
-__all__ = ["AGAIN_S", "Controllers", "voters_in"]
-AGAIN_S: Final = 10.0
+__all__ = ["DISCOVERY_INTERVAL_S", "ControllerDirectory", "parse_voters"]
+DISCOVERY_INTERVAL_S: Final = 10.0
 """The minimum interval between discovery attempts. Without a quorum leader, a broker holds the request until it
 times out.
 """
 
-HELD_S: Final = 2.0
+QUORUM_TIMEOUT_S: Final = 2.0
 """The time to wait for DescribeQuorum before falling back to the brokers' configs."""
 
 
 @method_aliases(learn="add")
-class Controllers:
+class ControllerDirectory:
     """The known controller addresses, with their node IDs where those are known."""
 
     def __init__(self, poll_state: PollState) -> None:
         self._poll_state = poll_state
         self._by_id: dict[int, Address] = {}
         self._others: tuple[Address, ...] = ()
-        self._discovered_at = -AGAIN_S
+        self._discovered_at = -DISCOVERY_INTERVAL_S
         self.are_doubtful = True
         """Whether discovery is needed, because it has not run yet or the known addresses did not lead to a leader."""
 
@@ -58,11 +58,11 @@ class Controllers:
 
         Raises AdapterError if discovery fails and no address is known.
         """
-        is_due = time.monotonic() - self._discovered_at > AGAIN_S
+        is_due = time.monotonic() - self._discovered_at > DISCOVERY_INTERVAL_S
         if self.are_doubtful and is_due and self._poll_state.target.bootstrap_servers:
             self._discovered_at = time.monotonic() if self.known() else self._discovered_at
             with suppress(AdapterError, TimeoutError):
-                async with asyncio.timeout(HELD_S):
+                async with asyncio.timeout(QUORUM_TIMEOUT_S):
                     await self._discover_from_quorum()
             if not (self._by_id or self._others):  # the configured controllers may be unresponsive
                 await self._discover_from_broker_configs()
@@ -82,7 +82,7 @@ class Controllers:
     async def _discover_from_broker_configs(self) -> None:
         """Add the controller addresses from the brokers' configs. A failure is raised only if no address is known."""
         try:
-            configured = await configured_controllers(self._poll_state)
+            configured = await fetch_configured_controllers(self._poll_state)
         except AdapterError:
             if not self.known():
                 raise

@@ -16,23 +16,28 @@ from ktui.adapters.cluster.events import (
     TopicsReplaced,
 )
 from ktui.adapters.cluster.model import Controller
-from ktui.adapters.metadata_log.journal import ConfigResource, Journal
-from ktui.adapters.metadata_log.state import ClusterState
+from ktui.adapters.metadata_log.journal import BatchJournal, ConfigResource
+from ktui.adapters.metadata_log.state import MetadataState
 from ktui.adapters.metadata_log.topics_image import TopicsChange
 from ktui.adapters.polling.releases import metadata_version_text
 
 
-def events_of(
-    stamp: Stamp, journal: Journal, state: ClusterState, topics: TopicsChange, *, is_complete: bool = False
+def build_events(
+    stamp: Stamp,
+    journal: BatchJournal,
+    state: MetadataState,
+    topics: TopicsChange,
+    *,
+    is_complete: bool = False,
 ) -> list[ClusterEvent]:
     """Return the cluster events for a journal and a set of topic changes. Settings come before their topics."""
     events: list[ClusterEvent] = []
     if journal.has_new_mode or METADATA_VERSION in journal.features:
-        events.append(identity_of(stamp, state))
+        events.append(build_identity_event(stamp, state))
     if journal.features:
         events.append(FeaturesChanged(stamp, journal.features))
     if journal.has_new_leader:
-        events.append(ControllerChanged(stamp, controller_of(state)))
+        events.append(ControllerChanged(stamp, active_controller(state)))
     if journal.has_new_brokers:
         events.append(BrokersChanged(stamp, state.members.list_brokers(), is_whole=True))
     events.extend(
@@ -51,13 +56,13 @@ def events_of(
     return events
 
 
-def identity_of(stamp: Stamp, state: ClusterState) -> ClusterIdentified:
+def build_identity_event(stamp: Stamp, state: MetadataState) -> ClusterIdentified:
     """Return the event that reports the cluster's mode and metadata version. The log has no cluster ID."""
     level = state.features.get(METADATA_VERSION)
     return ClusterIdentified(stamp, None, state.mode, metadata_version_text(level) if level else None)
 
 
-def controller_of(state: ClusterState) -> Controller | None:
+def active_controller(state: MetadataState) -> Controller | None:
     """Return the most recently elected controller, or None if no election was seen."""
     if state.leader is None:
         return None
@@ -65,12 +70,12 @@ def controller_of(state: ClusterState) -> Controller | None:
     return Controller(node, epoch, "quorum", state.members.controller_endpoint(node))
 
 
-def everything(state: ClusterState) -> tuple[Journal, TopicsChange]:
+def initial_changes(state: MetadataState) -> tuple[BatchJournal, TopicsChange]:
     """Return the changes that describe a complete state, for the first load.
 
     Configs, ACLs and features are omitted, because their initial values are not changes.
     """
-    journal = Journal(
+    journal = BatchJournal(
         has_new_brokers=True,
         has_new_leader=state.leader is not None,
         has_new_mode=True,
@@ -79,9 +84,9 @@ def everything(state: ClusterState) -> tuple[Journal, TopicsChange]:
     return journal, TopicsChange(states, created=[topic.name for topic in states])
 
 
-def difference(older: ClusterState, newer: ClusterState) -> tuple[Journal, TopicsChange]:
+def diff_states(older: MetadataState, newer: MetadataState) -> tuple[BatchJournal, TopicsChange]:
     """Return the changes between two metadata states, for when the records between them are unavailable."""
-    journal = Journal(
+    journal = BatchJournal(
         has_new_brokers=True,
         has_new_leader=newer.leader is not None and newer.leader != older.leader,
         has_new_mode=newer.migration_state != older.migration_state,
@@ -119,7 +124,7 @@ def _diff_configs(
     return by_resource
 
 
-def _topics_with_new_settings(journal: Journal, state: ClusterState, topics: TopicsChange) -> list[str]:
+def _topics_with_new_settings(journal: BatchJournal, state: MetadataState, topics: TopicsChange) -> list[str]:
     """Return the names of the topics whose effective settings may have changed."""
     if journal.has_new_defaults:
         return [topic.name for topic in state.topics.by_id.values()]

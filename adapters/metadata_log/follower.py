@@ -18,25 +18,29 @@ from ktui.adapters.client.requests.metadata_log import (
 )
 from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, Gap, SourceName, Stamp
 from ktui.adapters.cluster.model import Controller
-from ktui.adapters.cluster.source import Sink
+from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.errors import ProtocolError
-from ktui.adapters.common.garbage import MANY, WORTH_KEEPING, kept
-from ktui.adapters.common.steps import in_steps
+from ktui.adapters.common.garbage import (
+    CONSOLE_MIN_OBJECTS_TO_FREEZE,
+    MIN_OBJECTS_TO_FREEZE,
+    freeze_allocations,
+)
+from ktui.adapters.common.steps import run_steps
 from ktui.adapters.metadata_log.decoding.batches import (
-    SIZE_TOLD,
-    Damaged,
+    BATCH_PREFIX_BYTES,
+    CorruptLogBatchError,
     LogBatch,
-    batch_at,
-    batches,
-    size_of,
+    batch_size,
+    iter_log_batches,
+    read_batch_at,
 )
 from ktui.adapters.metadata_log.image import MetadataImage
-from ktui.adapters.metadata_log.leading import Leading
+from ktui.adapters.metadata_log.leading import QuorumLeaderClient
 from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.polling.poller import PollState
 from ktui.aliases import method_aliases
 
-WAIT_S: Final = 1.0
+FETCH_WAIT_S: Final = 1.0
 """The maximum wait of a fetch. An idle log grows twice per second, so a longer silence calls for a liveness check."""
 _UNKNOWN: Final = -1
 FetchSlice = Callable[[int], Awaitable[SnapshotSlice]]
@@ -50,14 +54,14 @@ class LogFollower:
     Call `load` once, then `follow` repeatedly. Both may raise AdapterError and can then be retried.
     """
 
-    def __init__(self, poll_state: PollState, leading: Leading) -> None:
+    def __init__(self, poll_state: PollState, leading: QuorumLeaderClient) -> None:
         self.image: MetadataImage | None = None
         """The metadata that has been reported so far."""
         self.must_load = True
         """Whether a full load is needed, because nothing is loaded or the image is unreliable."""
         self.leading = leading
         self._poll_state = poll_state
-        self._tail = Tail(0, 0)
+        self._tail = LogTail(0, 0)
         self._high_watermark = _UNKNOWN
         self._reported_leader: tuple[int | None, int] = (None, _UNKNOWN)
         self._cluster_id = poll_state.cluster_id
@@ -67,29 +71,29 @@ class LogFollower:
         """Return the offset below which all records have been reported."""
         return self._tail.applied
 
-    async def load(self, sink: Sink, *, gap: str | None = None) -> None:
+    async def load(self, sink: EventSink, *, gap: str | None = None) -> None:
         """Load the whole log, and emit the complete state or its differences from the previous image.
 
         If `gap` is given, a gap event with that reason comes first.
         """
         before, previous_offset = self.image, self._tail.applied
-        with kept(MANY):
+        with freeze_allocations(MIN_OBJECTS_TO_FREEZE):
             image = await self._load_image()
         stamp = self._stamp()
         if before is None:
-            events = await in_steps(image.full_state_events(stamp))
+            events = await run_steps(image.full_state_events(stamp))
         else:
-            events = await in_steps(image.events_since(before, stamp))
+            events = await run_steps(image.events_since(before, stamp))
         if gap is not None:
             reason = f"{gap}; changes from offset {previous_offset:,} to {self._tail.applied:,} are unknown"
             events.insert(0, Gap(stamp, reason))
         self.image, self.must_load = image, False
         sink([*events, *self._leader_change_events(stamp)])
 
-    async def follow(self, sink: Sink) -> None:
+    async def follow(self, sink: EventSink) -> None:
         """Fetch once and emit the events of each newly committed batch. Reload if the log was truncated or replaced."""
         assert self.image is not None
-        fetched = await self._fetch(self._tail, WAIT_S)
+        fetched = await self._fetch(self._tail, FETCH_WAIT_S)
         if fetched.snapshot is not None:
             await self.load(sink, gap="the log was truncated before ktui could read it")
             return
@@ -100,8 +104,8 @@ class LogFollower:
         sink(self._leader_change_events(self._stamp()))
         for batch in self._take_committed(self._tail, fetched):
             try:
-                with kept(least=WORTH_KEEPING):
-                    events = await in_steps(self.image.apply_batch_in_steps(batch, seen_at=time.time()))
+                with freeze_allocations(least=CONSOLE_MIN_OBJECTS_TO_FREEZE):
+                    events = await run_steps(self.image.apply_batch_in_steps(batch, seen_at=time.time()))
             except BaseException:
                 self.reset()  # the batch may be half applied
                 raise
@@ -116,7 +120,7 @@ class LogFollower:
 
         The next fetch is in flight while the previous response is decoded.
         """
-        tail, until, image = Tail(0, 0), _UNKNOWN, self._create_image()
+        tail, until, image = LogTail(0, 0), _UNKNOWN, self._create_image()
         pending_fetch = self._start_fetch(tail)
         try:
             while True:
@@ -125,7 +129,7 @@ class LogFollower:
                     self._poll_state.log.set_state(LogState.LOADING)
                 if fetched.snapshot is not None:
                     tail, image = (
-                        Tail(fetched.snapshot.end_offset, fetched.snapshot.epoch),
+                        LogTail(fetched.snapshot.end_offset, fetched.snapshot.epoch),
                         self._create_image(),
                     )
                     received = asyncio.Event()
@@ -133,7 +137,7 @@ class LogFollower:
                     await load_snapshot(self._snapshot_fetcher(fetched.snapshot), image, received.set)
                     continue
                 if fetched.diverging is not None:
-                    tail, image = Tail(0, 0), self._create_image()
+                    tail, image = LogTail(0, 0), self._create_image()
                     pending_fetch = self._start_fetch(tail)
                     continue
                 until = max(until, fetched.high_watermark) if until < 0 else until
@@ -143,21 +147,21 @@ class LogFollower:
                     pending_fetch = self._start_fetch(tail)
                     await asyncio.sleep(0)
                 for batch in committed:
-                    await in_steps(image.load_batch(batch, is_snapshot=False))
+                    await run_steps(image.load_batch(batch, is_snapshot=False))
                 if is_caught_up:
                     self._tail = tail
                     return image
         finally:
             pending_fetch.cancel()
 
-    def _start_fetch(self, tail: Tail, after: asyncio.Event | None = None) -> asyncio.Future[FetchedLog]:
+    def _start_fetch(self, tail: LogTail, after: asyncio.Event | None = None) -> asyncio.Future[FetchedLog]:
         """Start a background fetch from the tail's position, waiting first for the `after` event if it is given."""
 
         async def ask() -> FetchedLog:
             """Wait for the `after` event, if any, and then fetch the log."""
             if after is not None:
                 await after.wait()
-            return await self._fetch(tail, WAIT_S)
+            return await self._fetch(tail, FETCH_WAIT_S)
 
         return asyncio.ensure_future(ask())
 
@@ -177,7 +181,7 @@ class LogFollower:
                     cluster_id=self._poll_state.expected_cluster_id,
                 )
 
-            return await self.leading.send(ask, wait_s=WAIT_S)
+            return await self.leading.send(ask, wait_s=FETCH_WAIT_S)
 
         return slice_from
 
@@ -187,7 +191,7 @@ class LogFollower:
             defaults=self._poll_state.log.defaults, protocol=str(self._poll_state.pool.security.protocol)
         )
 
-    async def _fetch(self, tail: Tail, wait_s: float) -> FetchedLog:
+    async def _fetch(self, tail: LogTail, wait_s: float) -> FetchedLog:
         """Fetch the records after the tail from the quorum leader, and update the known leader and high watermark."""
 
         async def ask(link: Link, epoch: int) -> FetchedLog:
@@ -211,14 +215,14 @@ class LogFollower:
         self._high_watermark = fetched.high_watermark
         return fetched
 
-    def _take_committed(self, tail: Tail, fetched: FetchedLog) -> list[LogBatch]:
+    def _take_committed(self, tail: LogTail, fetched: FetchedLog) -> list[LogBatch]:
         """Append a response's batches to the tail, and return those that are now committed.
 
         Raises ProtocolError if a batch is corrupt.
         """
         try:
             tail.read(fetched.records)
-        except Damaged as error:
+        except CorruptLogBatchError as error:
             raise ProtocolError(f"metadata log: {error}") from error
         return tail.pop_committed(fetched.high_watermark)
 
@@ -242,7 +246,7 @@ class LogFollower:
 
 
 @method_aliases(committed="pop_committed", diverge="truncate")
-class Tail:
+class LogTail:
     """A buffer for the end of the metadata log that holds batches until they are committed, across leader changes.
 
     Reading starts at `offset`, and `epoch` is the leader epoch of the record before it.
@@ -265,14 +269,16 @@ class Tail:
         return self._held[-1].epoch if self._held else self._applied_epoch
 
     def read(self, records: bytes | memoryview) -> None:
-        """Buffer the batches of a response, skipping those already read. Raises `Damaged` for corrupt or
+        """Buffer the batches of a response, skipping those already read. Raises `CorruptLogBatchError` for corrupt or
         non-contiguous batches.
         """
-        for batch in batches(records):
+        for batch in iter_log_batches(records):
             if batch.last_offset < self.next_offset:
                 continue
             if batch.base_offset != self.next_offset or batch.epoch < self.last_epoch:
-                raise Damaged(0, f"batch {batch.base_offset} does not follow offset {self.next_offset}")
+                raise CorruptLogBatchError(
+                    0, f"batch {batch.base_offset} does not follow offset {self.next_offset}"
+                )
             self._held.append(batch)
 
     def pop_committed(self, high_watermark: int) -> list[LogBatch]:
@@ -328,7 +334,7 @@ async def load_snapshot(
 def _align_to_batches(pending: bytes, records: memoryview) -> Iterator[memoryview]:
     """Yield the completed batch that the previous slice cut off, then the rest of this slice without copying it."""
     if pending:
-        missing = size_of(pending + records[:SIZE_TOLD]) - len(pending)
+        missing = batch_size(pending + records[:BATCH_PREFIX_BYTES]) - len(pending)
         yield memoryview(pending + records[:missing])
         records = records[missing:]
     if records:
@@ -342,10 +348,10 @@ async def _load_batches(
     position = 0
     while True:
         try:
-            batch, position = batch_at(data, position)
-        except Damaged as error:
+            batch, position = read_batch_at(data, position)
+        except CorruptLogBatchError as error:
             raise ProtocolError(f"FetchSnapshot: {error}") from error
         if batch is None:
             return bytes(data[position:]), last
-        await in_steps(image.load_batch(batch))
+        await run_steps(image.load_batch(batch))
         last = batch

@@ -14,8 +14,8 @@ from typing import Final
 
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, Stamp
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
-from ktui.adapters.common.steps import StepPace, Steps, at_once
-from ktui.adapters.metadata_log.decoding.batch_decoder import decode
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps_sync
+from ktui.adapters.metadata_log.decoding.batch_decoder import decode_metadata_batch
 from ktui.adapters.metadata_log.decoding.batches import LogBatch
 from ktui.adapters.metadata_log.decoding.records import (
     LeaderElected,
@@ -23,9 +23,9 @@ from ktui.adapters.metadata_log.decoding.records import (
     TransactionMark,
     UnreadableRecord,
 )
-from ktui.adapters.metadata_log.event_maker import difference, events_of, everything
-from ktui.adapters.metadata_log.journal import Journal
-from ktui.adapters.metadata_log.state import ClusterState
+from ktui.adapters.metadata_log.event_maker import build_events, diff_states, initial_changes
+from ktui.adapters.metadata_log.journal import BatchJournal
+from ktui.adapters.metadata_log.state import MetadataState
 from ktui.adapters.metadata_log.topics_image import TopicsChange
 from ktui.aliases import method_aliases
 
@@ -49,7 +49,7 @@ class MetadataImage:
         `defaults` are the topic settings from the static broker configs. `protocol` is the security protocol of
         the listener to report for each broker.
         """
-        self.state: Final = ClusterState(defaults, protocol)
+        self.state: Final = MetadataState(defaults, protocol)
         self._transaction: list[MetadataChange] | None = None
         """The changes buffered in the open transaction, or None outside a transaction."""
 
@@ -57,7 +57,7 @@ class MetadataImage:
         """Apply a batch and return its events, stamped with its offsets and time. `seen_at` is in seconds since
         the epoch.
         """
-        return at_once(self.apply_batch_in_steps(batch, seen_at=seen_at))
+        return run_steps_sync(self.apply_batch_in_steps(batch, seen_at=seen_at))
 
     def apply_batch_in_steps(self, batch: LogBatch, *, seen_at: float) -> Steps[list[ClusterEvent]]:
         """Apply a batch and return its events, yielding to the event loop."""
@@ -65,7 +65,7 @@ class MetadataImage:
         yield from self._apply(batch, at)
         topics = yield from self.state.topics.finish()
         stamp = Stamp(SourceName.METADATA_LOG, seen_at, at, batch.last_offset, batch.base_offset)
-        return events_of(stamp, self._drain_journal(), self.state, topics)
+        return build_events(stamp, self._drain_journal(), self.state, topics)
 
     def load_batch(self, batch: LogBatch, *, is_snapshot: bool = True) -> Steps[None]:
         """Apply a batch of a snapshot, or of the log after it, without producing events. Yields to the event loop."""
@@ -75,31 +75,31 @@ class MetadataImage:
         """Finish loading and return the events that describe the complete state, yielding to the event loop."""
         yield from self.state.topics.finish()
         self._drain_journal()
-        journal, topics = everything(self.state)
-        return events_of(stamp, journal, self.state, topics, is_complete=True)
+        journal, topics = initial_changes(self.state)
+        return build_events(stamp, journal, self.state, topics, is_complete=True)
 
     def events_since(self, older: MetadataImage, stamp: Stamp) -> Steps[list[ClusterEvent]]:
         """Finish loading and return the events for the differences from an older image, yielding to the event loop."""
         yield from self.state.topics.finish()
         self._drain_journal()
-        journal, topics = difference(older.state, self.state)
-        return events_of(stamp, journal, self.state, topics, is_complete=True)
+        journal, topics = diff_states(older.state, self.state)
+        return build_events(stamp, journal, self.state, topics, is_complete=True)
 
     def set_defaults(self, defaults: TopicSettings, stamp: Stamp) -> list[ClusterEvent]:
         """Update the topic defaults from the static broker configs, and return the resulting settings events."""
         if not self.state.settings.set_defaults(defaults):
             return []
-        return events_of(stamp, Journal(has_new_defaults=True), self.state, TopicsChange())
+        return build_events(stamp, BatchJournal(has_new_defaults=True), self.state, TopicsChange())
 
-    def _drain_journal(self) -> Journal:
+    def _drain_journal(self) -> BatchJournal:
         """Return the current journal and replace it with an empty one."""
-        journal, self.state.journal = self.state.journal, Journal()
+        journal, self.state.journal = self.state.journal, BatchJournal()
         return journal
 
     def _apply(self, batch: LogBatch, at: float | None) -> Steps[None]:
         """Decode a batch and apply its changes to the state, yielding to the event loop."""
-        changes = yield from decode(batch)
-        pace = StepPace()
+        changes = yield from decode_metadata_batch(batch)
+        pace = StepTimer()
         for number, change in enumerate(changes):
             self._apply_change(change, batch.epoch, at)
             if number % _CLOCK_CHECK_INTERVAL == 0 and pace.is_over():

@@ -9,7 +9,7 @@ ConfigResource = tuple[str, str]
 
 
 @dataclass(slots=True)
-class Journal:
+class BatchJournal:
     """A record of what the current batch changed, apart from topics."""
 
     has_new_brokers: bool = False

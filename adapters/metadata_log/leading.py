@@ -9,30 +9,30 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.requests.metadata_log import Leader, LeaderMoved, NotALog
+from ktui.adapters.client.requests.metadata_log import Leader, LeaderMovedError, NotAControllerError
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
-    ConnectFailed,
-    NobodyReached,
+    AllAddressesFailedError,
+    ConnectError,
     NoResponseError,
     RequestError,
 )
-from ktui.adapters.metadata_log.controllers import Controllers
+from ktui.adapters.metadata_log.controllers import ControllerDirectory
 from ktui.aliases import method_aliases
 
 T = TypeVar("T")
 
-ANSWER_S: Final = 1.5
+RESPONSE_TIMEOUT_S: Final = 1.5
 """The time allowed for a response, in addition to the request's own wait time."""
 NO_LEADER: Final = "the controller quorum has no leader"
 
 
 @method_aliases(ask="send", forget="reset", note="update_leader")
-class Leading:
+class QuorumLeaderClient:
     """A client that sends requests to the quorum leader, trying each controller in turn if the leader is unknown."""
 
-    def __init__(self, pool: BrokerPool, controllers: Controllers) -> None:
+    def __init__(self, pool: BrokerPool, controllers: ControllerDirectory) -> None:
         self.epoch = 0
         self.leader: int | None = None
         self.address: Address | None = None
@@ -43,7 +43,7 @@ class Leading:
     async def send(self, question: Callable[[Link, int], Awaitable[T]], *, wait_s: float = 0.0) -> T:
         """Call `question` with a link to the leader and the leader epoch, finding the leader first if necessary.
 
-        Raises ConnectFailed, NoResponseError or RequestError if no controller leads to a leader.
+        Raises ConnectError, NoResponseError or RequestError if no controller leads to a leader.
         """
         candidates = [self.address] if self.address else []
         candidates += [
@@ -57,14 +57,14 @@ class Leading:
                 continue
             tried[address] = self.epoch
             link = self._pool.link(
-                address, Lane.LOG, timeout_s=wait_s + ANSWER_S, is_urgent=address == self.address
+                address, Lane.LOG, timeout_s=wait_s + RESPONSE_TIMEOUT_S, is_urgent=address == self.address
             )
             try:
                 response = await question(link, self.epoch)
-            except LeaderMoved as moved:
+            except LeaderMovedError as moved:
                 failures.append(moved)
                 self._follow_redirect(moved.leader, address, candidates)
-            except (ConnectFailed, NoResponseError, NotALog) as failure:
+            except (ConnectError, NoResponseError, NotAControllerError) as failure:
                 failures.append(failure)
                 self._drop_address(address)
             except RequestError as error:
@@ -119,17 +119,19 @@ class Leading:
 def _is_unreachable_or_foreign(failure: AdapterError) -> bool:
     """Return whether a failure is a connection failure or a response from a different cluster."""
     is_foreign = isinstance(failure, RequestError) and failure.code == ErrorCode.INCONSISTENT_CLUSTER_ID
-    return is_foreign or isinstance(failure, ConnectFailed)
+    return is_foreign or isinstance(failure, ConnectError)
 
 
 def _summarise_failures(failures: list[AdapterError]) -> AdapterError:
     """Return the most informative error to raise when no controller responded as the leader."""
-    reached = [failure for failure in failures if not isinstance(failure, ConnectFailed)]
-    unreached = [failure for failure in failures if isinstance(failure, ConnectFailed)]
-    if any(isinstance(failure, LeaderMoved) for failure in reached):
+    reached = [failure for failure in failures if not isinstance(failure, ConnectError)]
+    unreached = [failure for failure in failures if isinstance(failure, ConnectError)]
+    if any(isinstance(failure, LeaderMovedError) for failure in reached):
         return NoResponseError(NO_LEADER)
     if reached:
         return reached[-1]
     if len(unreached) == 1:
         return unreached[0]
-    return NobodyReached(unreached) if unreached else NoResponseError("no controller address is known")
+    return (
+        AllAddressesFailedError(unreached) if unreached else NoResponseError("no controller address is known")
+    )

@@ -27,7 +27,7 @@ MemberChange = (
 
 @method_aliases(take="apply", told="list_brokers", up="unfenced_ids")
 @dataclass(slots=True)
-class Members:
+class NodeRegistry:
     """The registered brokers and controllers.
 
     If a broker has several listeners, `protocol` is the security protocol of the listener to report.

@@ -13,13 +13,13 @@ from typing import Final
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp, TopicsReplaced
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.cluster.source import Sink
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupported, RequestError
-from ktui.adapters.common.garbage import keep_what_is_loaded
-from ktui.adapters.metadata_log.controllers import Controllers
+from ktui.adapters.cluster.source import EventSink
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError, RequestError
+from ktui.adapters.common.garbage import freeze_loaded_objects
+from ktui.adapters.metadata_log.controllers import ControllerDirectory
 from ktui.adapters.metadata_log.follower import LogFollower
-from ktui.adapters.metadata_log.leading import Leading
-from ktui.adapters.metadata_log.state import ClusterState
+from ktui.adapters.metadata_log.leading import QuorumLeaderClient
+from ktui.adapters.metadata_log.state import MetadataState
 from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.polling.poller import PollState
 from ktui.aliases import method_aliases
@@ -29,17 +29,17 @@ log = logging.getLogger(__name__)
 WHAT: Final = "metadata log"
 WHERE: Final = "controllers"
 RECORDS: Final = "records"
-PATIENCE_S: Final = 3.0
+FALLBACK_AFTER_S: Final = 3.0
 """The time without a response before falling back to polling. A leader change takes less."""
-PAUSE_S: Final = 0.25
-MOST_PAUSE_S: Final = 10.0
-REFUSED_PAUSE_S: Final = 30.0
-FREEZE_S: Final = 1.0
+MIN_BACKOFF_S: Final = 0.25
+MAX_BACKOFF_S: Final = 10.0
+REFUSED_BACKOFF_S: Final = 30.0
+GC_FREEZE_DELAY_S: Final = 1.0
 """The delay after a load before its objects are excluded from garbage collection."""
 IN_ZOOKEEPER: Final = "the cluster stores its metadata in ZooKeeper"
 
 
-class _UnreadableLogError(NotSupported):
+class _UnreadableLogError(NotSupportedError):
     """Raised when undecodable records may have made the topics or brokers wrong."""
 
 
@@ -54,17 +54,19 @@ class MetadataLogSource:
 
     def __init__(self, poll_state: PollState) -> None:
         self._poll_state = poll_state
-        self._controllers = Controllers(poll_state)
-        self._follower = LogFollower(poll_state, Leading(poll_state.controllers, self._controllers))
-        self._sink: Sink = lambda events: None
+        self._controllers = ControllerDirectory(poll_state)
+        self._follower = LogFollower(
+            poll_state, QuorumLeaderClient(poll_state.controllers, self._controllers)
+        )
+        self._sink: EventSink = lambda events: None
         self._last_response_at: float | None = None
         self._fault: str | None = None
         self._unreadable_warning: str | None = None
-        self._backoff_s = PAUSE_S
+        self._backoff_s = MIN_BACKOFF_S
         self._wakeup = asyncio.Event()
         self._must_report_all = False
 
-    async def run(self, sink: Sink) -> None:
+    async def run(self, sink: EventSink) -> None:
         """Load and follow the log, passing its events to `sink` and retrying after failures, until cancelled."""
         self._sink = sink
         while True:
@@ -73,9 +75,9 @@ class MetadataLogSource:
             except _UnreadableLogError as error:
                 self._fall_back_to_polling(str(error))
                 await self._wait_for_version_change()
-            except (AuthorizationError, NotSupported) as error:
+            except (AuthorizationError, NotSupportedError) as error:
                 self._fall_back_to_polling(str(error))
-                await self._sleep(REFUSED_PAUSE_S)
+                await self._sleep(REFUSED_BACKOFF_S)
             except AdapterError as error:
                 self._handle_failure(error)
                 await self._sleep(self._backoff_s * random.uniform(0.8, 1.2))
@@ -99,13 +101,13 @@ class MetadataLogSource:
     async def _read_once(self) -> None:
         """Load the log or fetch its next batches, then check the result and update the source's status."""
         if self._poll_state.mode is Mode.ZOOKEEPER:
-            raise NotSupported(IN_ZOOKEEPER)
+            raise NotSupportedError(IN_ZOOKEEPER)
         if self._must_report_all:
             self._must_report_all = False
             self._follower.reset()
         if self._follower.must_load:
             await self._follower.load(self._emit)
-            asyncio.get_running_loop().call_later(FREEZE_S, keep_what_is_loaded)
+            asyncio.get_running_loop().call_later(GC_FREEZE_DELAY_S, freeze_loaded_objects)
         else:
             await self._follower.follow(self._emit)
         self._apply_defaults()
@@ -119,9 +121,9 @@ class MetadataLogSource:
         if events:
             self._sink(events)
 
-    def _check_unreadable(self, state: ClusterState) -> None:
+    def _check_unreadable(self, state: MetadataState) -> None:
         """Report undecodable records. Raises `_UnreadableLogError` if they may have made topics or brokers wrong."""
-        warning = doubt_of(state)
+        warning = describe_unreadable_records(state)
         if warning != self._unreadable_warning:
             self._unreadable_warning = warning
             self._sink([SourceState(self._stamp(), RECORDS, WHAT, warning)])
@@ -133,7 +135,7 @@ class MetadataLogSource:
 
     def _mark_live(self) -> None:
         """Reset the backoff, clear any reported failure, and mark the log as live."""
-        self._backoff_s = PAUSE_S
+        self._backoff_s = MIN_BACKOFF_S
         if self._fault is not None:
             self._fault = None
             self._sink([SourceState(self._stamp(), WHAT, WHERE, None)])
@@ -149,7 +151,7 @@ class MetadataLogSource:
             self._fall_back_to_polling("these controllers belong to another cluster")
             return
         silent_since = self._last_response_at
-        if silent_since is None or time.monotonic() - silent_since > PATIENCE_S:
+        if silent_since is None or time.monotonic() - silent_since > FALLBACK_AFTER_S:
             self._fall_back_to_polling(str(error))
 
     def _fall_back_to_polling(self, reason: str) -> None:
@@ -162,7 +164,7 @@ class MetadataLogSource:
 
     def _max_backoff_s(self) -> float:
         """Return the backoff limit, which stays short while waiting for a new leader before falling back."""
-        return MOST_PAUSE_S if self._fault is not None else PAUSE_S
+        return MAX_BACKOFF_S if self._fault is not None else MIN_BACKOFF_S
 
     async def _sleep(self, seconds: float) -> None:
         """Sleep for `seconds`, or until `refresh` is called."""
@@ -178,7 +180,7 @@ class MetadataLogSource:
         """
         version = self._poll_state.metadata_version
         while True:
-            await self._sleep(REFUSED_PAUSE_S)
+            await self._sleep(REFUSED_BACKOFF_S)
             current = self._poll_state.metadata_version
             if self._wakeup.is_set() or version not in (None, current):
                 return
@@ -195,7 +197,7 @@ class MetadataLogSource:
         return Stamp(SourceName.METADATA_LOG, time.time())
 
 
-def doubt_of(state: ClusterState) -> str | None:
+def describe_unreadable_records(state: MetadataState) -> str | None:
     """Return a summary of the records that could not be decoded, or None if there are none."""
     parts = [
         f"{count:,} of type {kind} version {version}"

@@ -18,7 +18,7 @@ from ktui.adapters.client.protocol.topic_settings import (
 )
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
-from ktui.adapters.metadata_log.decoding.batch_decoder import NO_TYPE
+from ktui.adapters.metadata_log.decoding.batch_decoder import UNKNOWN_RECORD_TYPE
 from ktui.adapters.metadata_log.decoding.records import (
     AclAdded,
     AclRemoved,
@@ -42,15 +42,15 @@ from ktui.adapters.metadata_log.decoding.records import (
     TransactionMark,
     UnreadableRecord,
 )
-from ktui.adapters.metadata_log.journal import ConfigResource, Journal
-from ktui.adapters.metadata_log.members import Members
+from ktui.adapters.metadata_log.journal import BatchJournal, ConfigResource
+from ktui.adapters.metadata_log.members import NodeRegistry
 from ktui.adapters.metadata_log.topics_image import TopicsImage
 from ktui.aliases import method_aliases
 
 _MIGRATING: Final = (1, 2)
 _ESSENTIAL_TYPES: Final = frozenset(
     (
-        NO_TYPE, RecordType.REGISTER_BROKER, RecordType.UNREGISTER_BROKER, RecordType.TOPIC, RecordType.PARTITION,
+        UNKNOWN_RECORD_TYPE, RecordType.REGISTER_BROKER, RecordType.UNREGISTER_BROKER, RecordType.TOPIC, RecordType.PARTITION,
         RecordType.PARTITION_CHANGE, RecordType.FENCE_BROKER, RecordType.UNFENCE_BROKER, RecordType.REMOVE_TOPIC,
         RecordType.BROKER_REGISTRATION_CHANGE,
     )
@@ -59,20 +59,20 @@ _ESSENTIAL_TYPES: Final = frozenset(
 
 
 @method_aliases(put="apply")
-class ClusterState:
+class MetadataState:
     """The topics, nodes, configs, ACLs and features that result from applying metadata records one by one."""
 
     def __init__(self, defaults: TopicSettings, protocol: str | None) -> None:
         self.topics: Final = TopicsImage()
-        self.members: Final = Members(protocol)
-        self.settings: Final = SettingsChain(defaults)
+        self.members: Final = NodeRegistry(protocol)
+        self.settings: Final = TopicSettingsResolver(defaults)
         self.acls: Final[dict[bytes, str]] = {}
         self.features: Final[dict[str, int]] = {}
         self.configs: Final[dict[ConfigResource, dict[str, str]]] = {}
         self.leader: tuple[int, int] | None = None
         """The ID and epoch of the most recently elected quorum leader."""
         self.migration_state = 0
-        self.journal = Journal()
+        self.journal = BatchJournal()
         self.unreadable: Final[Counter[tuple[int, int]]] = Counter()
         """The number of records with an unknown type or version, by type and version."""
         self.malformed = 0
@@ -171,7 +171,7 @@ class ClusterState:
 
 @method_aliases(of="resolve", of_all="resolve_all", take="apply")
 @dataclass(slots=True)
-class SettingsChain:
+class TopicSettingsResolver:
     """A resolver of effective topic settings: topic overrides, then cluster-wide defaults, then static broker
     configs.
 

@@ -5,22 +5,22 @@ from __future__ import annotations
 from array import array
 from typing import Final
 
-from ktui.adapters.cluster.partitions import NOT_LOADED, Column, column, count
-from ktui.adapters.cluster.replica_sets import EMPTY, NOT_TOLD
+from ktui.adapters.cluster.partitions import NOT_LOADED, Column, column, count_partitions
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET, UNREPORTED_REPLICA_SET
 from ktui.adapters.metadata_log.decoding.records import PartitionChanged, PartitionSet
 from ktui.aliases import method_aliases
 
-_UNKNOWN: Final = (NOT_LOADED, NOT_LOADED, EMPTY, EMPTY, NOT_TOLD, -1)
+_UNKNOWN: Final = (NOT_LOADED, NOT_LOADED, EMPTY_REPLICA_SET, EMPTY_REPLICA_SET, UNREPORTED_REPLICA_SET, -1)
 
 
 @method_aliases(joined="build")
-class GrowingTable:
+class PartitionTableBuilder:
     """A mutable copy of a topic's columnar partition table, to which partitions can be added."""
 
     __slots__ = ("_added", "_table", "_values", "rows")
 
     def __init__(self, table: bytes) -> None:
-        self.rows = count(table)
+        self.rows = count_partitions(table)
         """The number of rows in the table, excluding those added beyond its end."""
         self._table = table
         self._values: array[int] | None = None
@@ -43,20 +43,20 @@ class GrowingTable:
         """Set consecutive partitions from a packed table, starting at index `first`."""
         is_untouched = self._values is None and not self._added
         if is_untouched and first == 0 and len(table) >= len(self._table):
-            self._table, self.rows = table, count(table)
+            self._table, self.rows = table, count_partitions(table)
         elif is_untouched and first == self.rows:
             parts = (part for col in Column for part in (column(self._table, col), column(table, col)))
             self._table = b"".join(parts)
-            self.rows = count(self._table)
+            self.rows = count_partitions(self._table)
         else:
-            values, rows = memoryview(table).cast("i"), count(table)
+            values, rows = memoryview(table).cast("i"), count_partitions(table)
             for offset in range(rows):
                 self._put_row(first + offset, values[offset::rows].tolist())
 
     def put(self, partition: PartitionSet) -> None:
         """Set all fields of one partition."""
         self._put_row(partition.partition, [
-            partition.leader, partition.leader_epoch, partition.replicas, partition.isr, NOT_TOLD, partition.epoch,
+            partition.leader, partition.leader_epoch, partition.replicas, partition.isr, UNREPORTED_REPLICA_SET, partition.epoch,
         ])  # fmt: skip
 
     def change(self, change: PartitionChanged) -> bool:

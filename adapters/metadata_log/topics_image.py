@@ -10,8 +10,8 @@ from itertools import accumulate
 from typing import Final, NamedTuple, TypeAlias
 
 from ktui.adapters.cluster.events import TopicState
-from ktui.adapters.cluster.partitions import ROW_BYTES, Column, TableStep, count, differing_rows
-from ktui.adapters.common.steps import StepPace, Steps
+from ktui.adapters.cluster.partitions import ROW_BYTES, Column, TableDelta, count_partitions, differing_rows
+from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.adapters.metadata_log.decoding.records import (
     ISR_UNCHANGED,
     LEADER_UNCHANGED,
@@ -20,16 +20,16 @@ from ktui.adapters.metadata_log.decoding.records import (
     PartitionRun,
     PartitionSet,
 )
-from ktui.adapters.metadata_log.topic_rows import GrowingTable
+from ktui.adapters.metadata_log.topic_rows import PartitionTableBuilder
 
-INTERNAL: Final = frozenset({"__consumer_offsets", "__transaction_state", "__share_group_state"})
+INTERNAL_TOPICS: Final = frozenset({"__consumer_offsets", "__transaction_state", "__share_group_state"})
 """The topics that brokers mark as internal (`Topic.isInternal` in kafka-clients)."""
 _CLOCK_CHECK_INTERVAL: Final = 64
 _INT: Final = array("i").itemsize
 _COLUMNS: Final = len(Column)
 _REPLICAS, _ISR, _VERSION = int(Column.REPLICAS), int(Column.ISR), int(Column.VERSION)
 
-Change: TypeAlias = tuple[int, int, tuple[int, int]]
+LeaderIsrChange: TypeAlias = tuple[int, int, tuple[int, int]]
 """A table's index, a partition index, and the (leader, ISR) pair as in `PartitionChangeRun`."""
 
 
@@ -43,7 +43,7 @@ class TopicsChange:
     created: list[str] = field(default_factory=list)
     unclean: list[tuple[str, int]] = field(default_factory=list)
     """The partitions whose newly elected leader may be missing records."""
-    steps: list[TableStep | None] = field(default_factory=list)
+    steps: list[TableDelta | None] = field(default_factory=list)
     """For each changed topic, its previous table and changed rows, or None if they are unknown."""
 
     def __bool__(self) -> bool:
@@ -61,8 +61,8 @@ class TopicsImage:
         self.by_id: dict[bytes, TopicState] = {}
         self.strays = 0
         """The number of records that referred to an unknown topic or partition."""
-        self._builders: dict[bytes, GrowingTable] = {}
-        self._bulk_updates: dict[bytes, Stepped] = {}
+        self._builders: dict[bytes, PartitionTableBuilder] = {}
+        self._bulk_updates: dict[bytes, UpdatedTable] = {}
         """The topics in which only leaders and ISRs changed. They have no table builder."""
         self._reassignments: dict[bytes, dict[int, tuple[bool, bool]]] = {}
         """The partitions that are being reassigned, as (is removing replicas, is adding replicas)."""
@@ -74,8 +74,8 @@ class TopicsImage:
     def create(self, name: str, topic: bytes) -> None:
         """Add an empty topic with the ID `topic`."""
         self._created[topic] = name
-        self.by_id[topic] = TopicState(name, topic, name in INTERNAL, b"", ())
-        self._builders[topic] = GrowingTable(b"")
+        self.by_id[topic] = TopicState(name, topic, name in INTERNAL_TOPICS, b"", ())
+        self._builders[topic] = PartitionTableBuilder(b"")
 
     def remove(self, topic: bytes) -> str | None:
         """Remove a topic by ID and return its name, or return None if it is unknown."""
@@ -98,7 +98,7 @@ class TopicsImage:
             return
         rows.put_run(run.first, run.table)
         if run.topic in self._reassignments:
-            for index in range(run.first, run.first + count(run.table)):
+            for index in range(run.first, run.first + count_partitions(run.table)):
                 self._update_reassignment(run.topic, index, removing=False, adding=False)
 
     def put(self, partition: PartitionSet) -> None:
@@ -118,7 +118,7 @@ class TopicsImage:
         if topics.keys() <= self.by_id.keys() and not has_holes:
             numbers = dict(zip(topics, range(len(topics)), strict=True))
             changes = zip(map(numbers.__getitem__, run.topics), run.partitions, run.told, strict=True)
-            steps = stepped([self._current_table(topic) for topic in topics], list(changes))
+            steps = apply_leader_isr_changes([self._current_table(topic) for topic in topics], list(changes))
             if steps is not None:
                 self._store_bulk_updates(dict(zip(topics, steps, strict=True)))
                 return
@@ -141,7 +141,7 @@ class TopicsImage:
     def finish(self) -> Steps[TopicsChange]:
         """End the batch: build new tables for the changed topics and return the changes, yielding to the event loop."""
         pace, change = (
-            StepPace(),
+            StepTimer(),
             TopicsChange(removed=self._deleted_names(), created=list(self._created.values())),
         )
         by_id, moves = self.by_id, self._reassignments
@@ -150,7 +150,7 @@ class TopicsImage:
             moved = tuple(sorted(moving)) if moving else ()
             state = by_id[topic] = TopicState(previous.name, topic, previous.is_internal, table, moved)
             change.changed.append(state)
-            change.steps.append(None if rows is None else TableStep(previous.table, rows))
+            change.steps.append(None if rows is None else TableDelta(previous.table, rows))
             if number % _CLOCK_CHECK_INTERVAL == 0 and pace.is_over():
                 yield
                 pace.restart()
@@ -177,30 +177,30 @@ class TopicsImage:
             rows.build() if rows is not None else (self._bulk_updates.get(topic) or self.by_id[topic]).table
         )
 
-    def _store_bulk_updates(self, updates: dict[bytes, Stepped]) -> None:
+    def _store_bulk_updates(self, updates: dict[bytes, UpdatedTable]) -> None:
         """Store tables that were updated in bulk, merging them with earlier changes in the same batch."""
         for topic in self._builders.keys() & updates.keys():
-            self._builders[topic] = GrowingTable(updates.pop(topic).table)
+            self._builders[topic] = PartitionTableBuilder(updates.pop(topic).table)
         updated_twice = self._bulk_updates.keys() & updates.keys()
         self._bulk_updates.update(updates)
         for topic in updated_twice:
             table = updates[topic].table
-            self._bulk_updates[topic] = Stepped(table, differing_rows(self.by_id[topic].table, table))
+            self._bulk_updates[topic] = UpdatedTable(table, differing_rows(self.by_id[topic].table, table))
 
-    def _builder_for_record(self, topic: bytes) -> GrowingTable | None:
+    def _builder_for_record(self, topic: bytes) -> PartitionTableBuilder | None:
         """Return a topic's table builder, or count the record as a stray and return None if the topic is unknown."""
         rows = self._get_or_create_builder(topic)
         if rows is None:
             self.strays += 1
         return rows
 
-    def _get_or_create_builder(self, topic: bytes) -> GrowingTable | None:
+    def _get_or_create_builder(self, topic: bytes) -> PartitionTableBuilder | None:
         """Return a topic's table builder, creating it if necessary, or None if the topic is unknown."""
         rows = self._builders.get(topic)
         if rows is None:
             state = self._bulk_updates.pop(topic, None) or self.by_id.get(topic)
             if state is not None:
-                rows = self._builders[topic] = GrowingTable(state.table)
+                rows = self._builders[topic] = PartitionTableBuilder(state.table)
         return rows
 
     def _update_reassignment(
@@ -242,7 +242,7 @@ def _to_partition_change(topic: bytes, index: int, leader: int, isr: int) -> Par
 _NO_REASSIGNMENTS: Final[Mapping[int, tuple[bool, bool]]] = {}
 
 
-class Stepped(NamedTuple):
+class UpdatedTable(NamedTuple):
     """A partition table after a bulk update of leaders and ISRs, with its changed rows."""
 
     table: bytes
@@ -250,13 +250,15 @@ class Stepped(NamedTuple):
     """The changed rows, in the format that `partitions.rows_in` reads."""
 
 
-def stepped(tables: Sequence[bytes], changes: Collection[Change]) -> list[Stepped] | None:
+def apply_leader_isr_changes(
+    tables: Sequence[bytes], changes: Collection[LeaderIsrChange]
+) -> list[UpdatedTable] | None:
     """Apply leader and ISR changes to the tables of many topics at once. Every table must have a change.
 
     Returns None if a partition is changed twice or does not exist.
     """
     values = array("i", b"".join(tables))
-    sizes = list(map(count, tables))
+    sizes = list(map(count_partitions, tables))
     ends = list(accumulate(len(table) // _INT for table in tables))
     rows: list[int] = []
     last = -1
@@ -284,11 +286,13 @@ def stepped(tables: Sequence[bytes], changes: Collection[Change]) -> list[Steppe
     )
 
 
-def _split_tables(tables: bytes, ends: list[int], rows: bytes, row_counts: Counter[int]) -> list[Stepped]:
+def _split_tables(
+    tables: bytes, ends: list[int], rows: bytes, row_counts: Counter[int]
+) -> list[UpdatedTable]:
     """Split the concatenated tables and changed rows back into one result per topic."""
     results, start, first = [], 0, 0
     for number, end in enumerate(ends):
         after = first + ROW_BYTES * row_counts[number]
-        results.append(Stepped(tables[_INT * start : _INT * end], rows[first:after]))
+        results.append(UpdatedTable(tables[_INT * start : _INT * end], rows[first:after]))
         start, first = end, after
     return results

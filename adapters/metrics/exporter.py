@@ -11,32 +11,41 @@ from typing import Final
 
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.groups.ends import LeaderRanges, joined
-from ktui.adapters.groups.model import GroupListed
-from ktui.adapters.groups.view import GroupsView, Wanted
-from ktui.adapters.groups.watcher import GROUPS_S
-from ktui.adapters.live.connect import Cluster
-from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.groups.ends import LeaderRanges, merge_ranges
+from ktui.adapters.groups.model import GroupListing
+from ktui.adapters.groups.view import GroupInterest, GroupsSnapshot
+from ktui.adapters.groups.watcher import GROUPS_INTERVAL_S
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.live.picture import ClusterState
 from ktui.adapters.metrics.groups import write_groups
-from ktui.adapters.metrics.ranges import KEPT_S, RangeSweep
-from ktui.adapters.metrics.text import Family, PackedPage, Page, PageWriter, pack_page, without
+from ktui.adapters.metrics.ranges import STALE_GRACE_S, OffsetRangePoller
+from ktui.adapters.metrics.text import (
+    CompressedPage,
+    MetricFamily,
+    MetricsPage,
+    PageWriter,
+    compress_page,
+    remove_samples,
+)
 from ktui.adapters.metrics.topics import write_brokers, write_topics
 
-MOST_PARTITIONS: Final = 10_000
+MAX_EXPORTED_PARTITIONS: Final = 10_000
 """The partition count, of all topics or of all groups, above which metrics are aggregated per topic."""
-SUMS_ONLY: Final = Family("ktui_sums_only", "1 if metrics are reported per topic instead of per partition.")
+SUMS_ONLY: Final = MetricFamily(
+    "ktui_sums_only", "1 if metrics are reported per topic instead of per partition."
+)
 GROUP_PARTITIONS_PER_S: Final = 2_000
 """The polling budget for groups. With more than 10,000 partitions in total, groups are polled less often."""
-LEAST_PAUSE_S: Final = 1.0
-RESTS: Final = 20
+MIN_PAUSE_S: Final = 1.0
+PAUSE_FACTOR: Final = 20
 """The pause after rendering a page, as a multiple of the time that rendering took."""
 _CHECK_INTERVAL_S: Final = 0.5
 
 
-class Exporter:
+class MetricsExporter:
     """A Prometheus exporter for one cluster, which polls offsets and groups and keeps a rendered page ready."""
 
-    def __init__(self, cluster: Cluster, name: str, *, each_partition: bool = False) -> None:
+    def __init__(self, cluster: LiveCluster, name: str, *, each_partition: bool = False) -> None:
         self._cluster = cluster
         self._name = name
         self._each_partition = each_partition
@@ -45,12 +54,12 @@ class Exporter:
         cluster would flap.
         """
         poll_state = cluster.poll.state
-        self._offsets = RangeSweep(
+        self._offsets = OffsetRangePoller(
             cluster.pool, lambda: cluster.pictures.snapshot().topics, poll_state.must_wait_s
         )
-        self.page: PackedPage = {}
+        self.page: CompressedPage = {}
         self._topics = TopicMap.of(())
-        self._groups: Mapping[str, GroupListed] = {}
+        self._groups: Mapping[str, GroupListing] = {}
         """The groups that the current page may contain."""
         self._lock = threading.Lock()
 
@@ -71,8 +80,10 @@ class Exporter:
         while True:
             if groups.view.by_name is not names:
                 names = groups.view.by_name
-                groups.set_interest(Wanted(has_list=True, groups=frozenset(names)))
-            groups.pace = max(1.0, _count_group_partitions(groups.view) / GROUP_PARTITIONS_PER_S / GROUPS_S)
+                groups.set_interest(GroupInterest(has_list=True, groups=frozenset(names)))
+            groups.pace = max(
+                1.0, _count_group_partitions(groups.view) / GROUP_PARTITIONS_PER_S / GROUPS_INTERVAL_S
+            )
             await asyncio.sleep(_CHECK_INTERVAL_S)
 
     async def _render_pages(self) -> None:
@@ -80,8 +91,8 @@ class Exporter:
         while True:
             state = self._cluster.pictures.picture
             count = max(state.snapshot.topics.partition_count, _count_group_partitions(state.groups))
-            self._was_large |= count > MOST_PARTITIONS
-            read_after = time.time() - 2 * GROUPS_S * self._cluster.groups.pace - KEPT_S
+            self._was_large |= count > MAX_EXPORTED_PARTITIONS
+            read_after = time.time() - 2 * GROUPS_INTERVAL_S * self._cluster.groups.pace - STALE_GRACE_S
             per_partition = self._each_partition or not self._was_large
             work = partial(
                 self._render_page, state, self._offsets.answers, read_after, each_partition=per_partition
@@ -90,11 +101,11 @@ class Exporter:
                 # otherwise the last page would be served as current for as long as the error lasts
                 self.page = {}
                 raise took_s
-            await asyncio.sleep(max(LEAST_PAUSE_S, RESTS * took_s))
+            await asyncio.sleep(max(MIN_PAUSE_S, PAUSE_FACTOR * took_s))
 
     def _render_page(
         self,
-        state: ClusterPicture,
+        state: ClusterState,
         responses: Sequence[LeaderRanges],
         read_after: float,
         *,
@@ -102,13 +113,13 @@ class Exporter:
     ) -> float:
         """Render, compress and store one metrics page, and return the CPU time that it took."""
         started_at = time.thread_time()
-        page = page_of(state, joined(responses), read_after, each_partition=each_partition)
-        packed = pack_page(page, self._name)
+        page = build_metrics_page(state, merge_ranges(responses), read_after, each_partition=each_partition)
+        packed = compress_page(page, self._name)
         with self._lock:
             self.page, self._topics, self._groups = packed, state.snapshot.topics, state.groups.by_name
         return time.thread_time() - started_at
 
-    def current_page(self) -> PackedPage:
+    def current_page(self) -> CompressedPage:
         """Return the latest page, without the topics and groups that have been deleted since it was rendered.
 
         Rendering a new page can take seconds. This method is thread-safe.
@@ -123,14 +134,14 @@ class Exporter:
             )
             deleted_groups = set() if groups is self._groups else self._groups.keys() - groups.keys()
             if deleted_topics or deleted_groups:
-                self.page = without(self.page, deleted_topics, deleted_groups)
+                self.page = remove_samples(self.page, deleted_topics, deleted_groups)
             self._topics, self._groups = topics, groups
             return self.page
 
 
-def page_of(
-    picture: ClusterPicture, ranges: LeaderRanges, read_after: float, *, each_partition: bool
-) -> Page:
+def build_metrics_page(
+    picture: ClusterState, ranges: LeaderRanges, read_after: float, *, each_partition: bool
+) -> MetricsPage:
     """Build the broker, topic and group metrics for a cluster state. Groups last read before `read_after` are
     omitted.
     """
@@ -142,7 +153,7 @@ def page_of(
     return writer.page()
 
 
-def _count_group_partitions(view: GroupsView) -> int:
+def _count_group_partitions(view: GroupsSnapshot) -> int:
     """Return the total number of partitions across all consumer groups."""
     return sum(len(detail.parts or ()) for detail in view.details.values())
 

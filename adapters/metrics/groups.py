@@ -10,21 +10,25 @@ from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.groups.model import MOVING_STATES, GroupDetail, GroupPart, GroupType, Member
-from ktui.adapters.groups.view import GroupsView
-from ktui.adapters.metrics.text import Family, PageWriter, Subject, labels
+from ktui.adapters.groups.model import REBALANCING_STATES, GroupDetail, GroupPartition, GroupType, Member
+from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.adapters.metrics.text import MetricFamily, PageWriter, SampleSubject, format_labels
 
-MEMBERS: Final = Family("kafka_consumergroup_members", "Number of members in the consumer group.")
-OFFSET: Final = Family("kafka_consumergroup_current_offset", "Committed offset, or -1 if there is none.")
-LAG: Final = Family(
+MEMBERS: Final = MetricFamily("kafka_consumergroup_members", "Number of members in the consumer group.")
+OFFSET: Final = MetricFamily(
+    "kafka_consumergroup_current_offset", "Committed offset, or -1 if there is none."
+)
+LAG: Final = MetricFamily(
     "kafka_consumergroup_lag", "End offset minus committed offset, or -1 if no offset is committed."
 )
-OFFSET_SUM: Final = Family(
+OFFSET_SUM: Final = MetricFamily(
     "kafka_consumergroup_current_offset_sum", "Sum of the committed offsets of the topic's partitions."
 )
-LAG_SUM: Final = Family("kafka_consumergroup_lag_sum", "Total consumer lag across the topic's partitions.")
+LAG_SUM: Final = MetricFamily(
+    "kafka_consumergroup_lag_sum", "Total consumer lag across the topic's partitions."
+)
 
-_family_with_cluster = partial(Family, names_cluster=True)
+_family_with_cluster = partial(MetricFamily, names_cluster=True)
 _GROUP: Final = "kafka_consumergroup_group"
 GROUP_OFFSET: Final = _family_with_cluster(f"{_GROUP}_offset", "Committed offset.")
 GROUP_LAG: Final = _family_with_cluster(f"{_GROUP}_lag", "End offset minus committed offset.")
@@ -42,18 +46,20 @@ TOPIC_LAG: Final = _family_with_cluster(
     f"{_GROUP}_topic_sum_lag", "Total consumer lag across the topic's partitions."
 )
 SUM_LAG: Final = _family_with_cluster(f"{_GROUP}_sum_lag", "Total consumer lag across all partitions.")
-MOST_LAG: Final = _family_with_cluster(f"{_GROUP}_max_lag", "Maximum consumer lag of any partition.", max)
-MOST_SECONDS: Final = _family_with_cluster(
+MAX_LAG: Final = _family_with_cluster(f"{_GROUP}_max_lag", "Maximum consumer lag of any partition.", max)
+MAX_LAG_SECONDS: Final = _family_with_cluster(
     f"{_GROUP}_max_lag_seconds", "Age of the oldest unconsumed record.", max
 )
 
 _NO_OFFSET: Final = -1
-_UNKNOWN_MEMBER_LABELS: Final = labels(member_host="unknown", consumer_id="unknown", client_id="unknown")
+_UNKNOWN_MEMBER_LABELS: Final = format_labels(
+    member_host="unknown", consumer_id="unknown", client_id="unknown"
+)
 
 
 def write_groups(
     writer: PageWriter,
-    view: GroupsView,
+    view: GroupsSnapshot,
     topics: TopicMap,
     starts: Mapping[TopicPartition, int],
     read_after: float,
@@ -63,9 +69,9 @@ def write_groups(
         detail = view.details.get(listed.name)
         if detail is None or (detail.read_at or 0.0) < read_after:
             continue
-        writer.subject = Subject(group=detail.name)
+        writer.subject = SampleSubject(group=detail.name)
         if detail.seen is not None:
-            writer.add(MEMBERS, labels(consumergroup=detail.name), len(detail.seen.members))
+            writer.add(MEMBERS, format_labels(consumergroup=detail.name), len(detail.seen.members))
         _GroupMetricsWriter(writer, detail, starts, is_shared=listed.type is GroupType.SHARE).write(topics)
 
 
@@ -88,30 +94,30 @@ class _GroupMetricsWriter:
 
     def write(self, topics: TopicMap) -> None:
         """Write the group's metrics for each topic, and its totals if its data is complete."""
-        detail, exported = self._detail, list[GroupPart]()
+        detail, exported = self._detail, list[GroupPartition]()
         assigned = _assigned_topics(detail)
         for name, topic_parts in groupby(detail.parts or (), attrgetter("topic")):
             topic, parts = topics.get(name), list(topic_parts)
             if topic is None or topic.is_deleting or parts[0].is_hidden:
                 continue
-            self._writer.subject = Subject(name, detail.name)
+            self._writer.subject = SampleSubject(name, detail.name)
             committed = [part for part in parts if part.committed is not None]
             self._write_kafka_exporter_metrics(name, parts, committed)
             if not assigned or name in assigned:
                 self._write_lag_exporter_metrics(name, committed)
                 exported += committed
-        self._writer.subject = Subject(group=detail.name)
+        self._writer.subject = SampleSubject(group=detail.name)
         if not detail.is_partial:
-            group, lags = labels(group=detail.name), list(map(self._lag, exported))
+            group, lags = format_labels(group=detail.name), list(map(self._lag, exported))
             self._writer.add_folded(SUM_LAG, group, lags)
-            self._writer.add_folded(MOST_LAG, group, lags)
-            self._writer.add_folded(MOST_SECONDS, group, list(map(_lag_seconds, exported)))
+            self._writer.add_folded(MAX_LAG, group, lags)
+            self._writer.add_folded(MAX_LAG_SECONDS, group, list(map(_lag_seconds, exported)))
 
     def _write_kafka_exporter_metrics(
-        self, topic: str, parts: Sequence[GroupPart], committed: Sequence[GroupPart]
+        self, topic: str, parts: Sequence[GroupPartition], committed: Sequence[GroupPartition]
     ) -> None:
         """Write the group's offsets and lag for one topic, under kafka_exporter's metric names."""
-        writer, base_labels = self._writer, labels(consumergroup=self._detail.name, topic=topic)
+        writer, base_labels = self._writer, format_labels(consumergroup=self._detail.name, topic=topic)
         offsets, lags = [part.committed for part in committed], list(map(self._lag, committed))
         writer.add_folded(OFFSET_SUM, base_labels, offsets)
         writer.add_folded(LAG_SUM, base_labels, lags)
@@ -124,11 +130,11 @@ class _GroupMetricsWriter:
         writer.add_partitions(OFFSET, base_labels, partition_labels, offsets)
         writer.add_partitions(LAG, base_labels, partition_labels, lags)
 
-    def _write_lag_exporter_metrics(self, topic: str, parts: Sequence[GroupPart]) -> None:
+    def _write_lag_exporter_metrics(self, topic: str, parts: Sequence[GroupPartition]) -> None:
         """Write the group's offsets, lag and retention margins for one topic, under kafka-lag-exporter's metric
         names.
         """
-        writer, base_labels = self._writer, labels(group=self._detail.name, topic=topic)
+        writer, base_labels = self._writer, format_labels(group=self._detail.name, topic=topic)
         lags = list(map(self._lag, parts))
         partition_labels = [f'partition="{part.index}"' for part in parts] if writer.each_partition else []
         member_labels = [
@@ -144,7 +150,7 @@ class _GroupMetricsWriter:
         writer.add_partitions(MARGIN, base_labels, partition_labels, [margin for margin, _ in retention])
         writer.add_partitions(RATIO, base_labels, partition_labels, [ratio for _, ratio in retention])
 
-    def _lag(self, part: GroupPart) -> int | None:
+    def _lag(self, part: GroupPartition) -> int | None:
         """Return a partition's end offset minus its committed offset, or None if the lag is unknown.
 
         The members of a share group finish records in any order, so its coordinator's lag is used instead.
@@ -153,7 +159,7 @@ class _GroupMetricsWriter:
             return part.lag
         return part.end - part.committed
 
-    def _retention_margin(self, part: GroupPart) -> tuple[int | None, float | None]:
+    def _retention_margin(self, part: GroupPartition) -> tuple[int | None, float | None]:
         """Return the committed offset's distance from the log start, and the lag as a percentage of the
         retained records.
 
@@ -171,12 +177,14 @@ class _GroupMetricsWriter:
         if member is None:
             return _UNKNOWN_MEMBER_LABELS
         if member.id not in self._members:
-            member_labels = labels(member_host=member.host, consumer_id=member.id, client_id=member.client_id)
+            member_labels = format_labels(
+                member_host=member.host, consumer_id=member.id, client_id=member.client_id
+            )
             self._members[member.id] = member_labels
         return self._members[member.id]
 
 
-def _lag_seconds(part: GroupPart) -> float | None:
+def _lag_seconds(part: GroupPartition) -> float | None:
     """Return a partition's time lag, rounded to a tenth of a second, or None if it is unknown."""
     return part.behind_s and round(part.behind_s, 1)
 
@@ -189,7 +197,7 @@ def _assigned_topics(detail: GroupDetail) -> frozenset[str]:
     description = detail.seen
     if (
         description is None
-        or description.state in MOVING_STATES
+        or description.state in REBALANCING_STATES
         or any(member.assigned is None for member in description.members)
     ):
         return frozenset()

@@ -21,7 +21,7 @@ _ONE: Final = 1 << 31
 """The polynomial 1. CRC-32 stores the lowest power in the highest bit."""
 
 
-class Packed(NamedTuple):
+class CompressedPiece(NamedTuple):
     """A deflate-compressed piece of text, with the checksum data needed to join it into a gzip stream."""
 
     blocks: bytes
@@ -37,17 +37,17 @@ class Packed(NamedTuple):
         return zlib.decompressobj(_RAW).decompress(self.blocks)
 
 
-def pack(text: bytes) -> Packed:
+def compress_piece(text: bytes) -> CompressedPiece:
     """Compress text into a piece that can be joined with others. Short text is stored uncompressed."""
     if len(text) <= _MAX_UNCOMPRESSED_BYTES:
         blocks = struct.pack("<BHH", 0, len(text), len(text) ^ 0xFFFF) + text
     else:
         compressor = zlib.compressobj(1, wbits=_RAW)
         blocks = compressor.compress(text) + compressor.flush(zlib.Z_SYNC_FLUSH)
-    return Packed(blocks, len(text), zlib.crc32(text), _crc_shift(len(text)))
+    return CompressedPiece(blocks, len(text), zlib.crc32(text), _crc_shift(len(text)))
 
 
-def as_gzip(pieces: Sequence[Packed]) -> bytes:
+def join_as_gzip(pieces: Sequence[CompressedPiece]) -> bytes:
     """Join compressed pieces into one gzip stream, combining their checksums."""
     checksum = 0
     for piece in pieces:

@@ -10,17 +10,17 @@ import time
 from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple
 
-from ktui.adapters.cluster.partitions import led_by
+from ktui.adapters.cluster.partitions import partitions_by_leader
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.steps import StepPace, Steps, in_steps
-from ktui.adapters.groups.ends import LeaderRanges, Parts, ranges_of_all
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.groups.ends import LeaderRanges, Parts, fetch_ranges
 from ktui.adapters.rates.sampling.offsets_line import OffsetsLinks
 
 PERIOD_S: Final = 5.0
 PARTITIONS_PER_S: Final = 5_000
 """The polling budget. With more than 25,000 partitions, the period gets longer."""
-KEPT_S: Final = 60.0
+STALE_GRACE_S: Final = 60.0
 """The time beyond the polling period for which the offsets of an unresponsive leader are kept."""
 _CHECK_INTERVAL_S: Final = 0.2
 
@@ -32,7 +32,7 @@ class _LeaderResponse(NamedTuple):
     at: float
 
 
-class RangeSweep:
+class OffsetRangePoller:
     """A poller of the start and end offsets of all partitions.
 
     `must_wait_s` returns the seconds until the user's traffic limit allows more requests.
@@ -54,7 +54,7 @@ class RangeSweep:
         """Return each leader's latest unexpired offsets, oldest first, because a partition's leader may have
         just changed.
         """
-        oldest = time.monotonic() - self._period_s - KEPT_S
+        oldest = time.monotonic() - self._period_s - STALE_GRACE_S
         return tuple(
             response.ranges
             for response in sorted(self._responses.values(), key=lambda response: response.at)
@@ -67,7 +67,7 @@ class RangeSweep:
         async with asyncio.TaskGroup() as tasks:
             while True:
                 started_at, topics = time.monotonic(), self._topics()
-                leaders = await in_steps(_group_by_leader(topics))
+                leaders = await run_steps(_group_by_leader(topics))
                 self._responses = {
                     leader: response for leader, response in self._responses.items() if leader in leaders
                 }
@@ -85,7 +85,7 @@ class RangeSweep:
         """Fetch and store the offset ranges from one leader, or mark the leader as unresponsive."""
         try:
             self._responses[leader] = _LeaderResponse(
-                await ranges_of_all(self._pool, leader, parts), time.monotonic()
+                await fetch_ranges(self._pool, leader, parts), time.monotonic()
             )
         except AdapterError:
             self.silent.add(leader)
@@ -96,9 +96,9 @@ class RangeSweep:
 def _group_by_leader(topics: TopicMap) -> Steps[Mapping[int, Parts]]:
     """Group all partitions by leader and topic, yielding to the event loop."""
     found: dict[int, Parts] = {}
-    pace = StepPace()
+    pace = StepTimer()
     for topic in topics:
-        for leader, indexes in led_by(topic.table):
+        for leader, indexes in partitions_by_leader(topic.table):
             found.setdefault(leader, {})[topic.name] = list(indexes)
         if pace.is_over():
             yield

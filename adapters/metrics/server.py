@@ -15,18 +15,18 @@ from urllib.parse import quote, unquote
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.metrics.packed import Packed, as_gzip, pack
-from ktui.adapters.metrics.text import CONTENT_TYPE, PackedPage, answer
+from ktui.adapters.metrics.packed import CompressedPiece, compress_piece, join_as_gzip
+from ktui.adapters.metrics.text import CONTENT_TYPE, CompressedPage, response_pieces
 
 log = logging.getLogger(__name__)
 
 PATH: Final = "/metrics"
-SILENT_S: Final = 20.0
+CLIENT_TIMEOUT_S: Final = 20.0
 """The time that a client may take to send its request, and to read each piece of the response."""
-MOST_CONNECTIONS: Final = 64
+MAX_CONNECTIONS: Final = 64
 _POLL_S: Final = 0.1
 
-Pages = Mapping[str, Callable[[], PackedPage]]
+PageProviders = Mapping[str, Callable[[], CompressedPage]]
 """A thread-safe function that returns the latest page, for each cluster name."""
 
 
@@ -38,15 +38,15 @@ class MetricsServer(socketserver.ThreadingTCPServer):
 
     allow_reuse_address = True
     daemon_threads = True
-    request_queue_size = MOST_CONNECTIONS
+    request_queue_size = MAX_CONNECTIONS
 
-    def __init__(self, address: Address, pages: Pages) -> None:
+    def __init__(self, address: Address, pages: PageProviders) -> None:
         self._is_dual_stack = not address.host and socket.has_dualstack_ipv6()
         host = address.host or ("::" if self._is_dual_stack else "0.0.0.0")
         self.address = Address(host, address.port)
         self.address_family = socket.AF_INET6 if ":" in host else socket.AF_INET
         self.pages = pages
-        self._connection_slots = threading.BoundedSemaphore(MOST_CONNECTIONS)
+        self._connection_slots = threading.BoundedSemaphore(MAX_CONNECTIONS)
         try:
             super().__init__((host, address.port), _MetricsHandler)
         except (OSError, TypeError) as error:
@@ -86,7 +86,7 @@ class _MetricsHandler(BaseHTTPRequestHandler):
 
     server: MetricsServer
     protocol_version = "HTTP/1.1"
-    timeout = SILENT_S
+    timeout = CLIENT_TIMEOUT_S
     disable_nagle_algorithm = True
 
     def do_GET(self) -> None:
@@ -94,27 +94,27 @@ class _MetricsHandler(BaseHTTPRequestHandler):
         path, pages = self.path.partition("?")[0].rstrip("/"), self.server.pages
         name = unquote(path.removeprefix(f"{PATH}/"))
         if path == PATH:
-            self._send(HTTPStatus.OK, answer([page() for page in pages.values()]))
+            self._send(HTTPStatus.OK, response_pieces([page() for page in pages.values()]))
         elif path.startswith(f"{PATH}/") and name in pages:
-            self._send(HTTPStatus.OK, answer([pages[name]()]))
+            self._send(HTTPStatus.OK, response_pieces([pages[name]()]))
         else:
             paths = [PATH, *(f"{PATH}/{quote(name, safe=':', errors='replace')}" for name in pages)]
             listing = "ktui watch serves:\n" + "".join(f"{served_path}\n" for served_path in paths)
-            self._send(HTTPStatus.NOT_FOUND if path else HTTPStatus.OK, [pack(listing.encode())])
+            self._send(HTTPStatus.NOT_FOUND if path else HTTPStatus.OK, [compress_piece(listing.encode())])
 
     do_HEAD = do_GET
 
-    def _send(self, status: HTTPStatus, content: Iterable[Packed]) -> None:
+    def _send(self, status: HTTPStatus, content: Iterable[CompressedPiece]) -> None:
         """Send the pieces as a response, gzip-encoded if the client accepts that."""
         pieces = list(content)
         self.send_response(status)
         self.send_header("Content-Type", CONTENT_TYPE)
         self.send_header("Connection", "close")
-        parts: Iterable[bytes] = map(Packed.text, pieces)
+        parts: Iterable[bytes] = map(CompressedPiece.text, pieces)
         size = sum(piece.size for piece in pieces)
         if "gzip" in self.headers.get("Accept-Encoding", "").replace(",", " ").split():
             self.send_header("Content-Encoding", "gzip")
-            body = as_gzip(pieces)
+            body = join_as_gzip(pieces)
             parts, size = [body], len(body)
         self.send_header("Content-Length", str(size))
         self.end_headers()

@@ -8,18 +8,18 @@ from functools import cache
 from itertools import chain, compress, repeat
 from typing import Final, NamedTuple
 
-from ktui.adapters.metrics.packed import Packed, pack
+from ktui.adapters.metrics.packed import CompressedPiece, compress_piece
 from ktui.frozen import frozen
 
 CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"
 _ESCAPED: Final = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n"})
-_LINE_BREAK: Final = pack(b"\n")
+_LINE_BREAK: Final = compress_piece(b"\n")
 _BLOCK_BYTES: Final = 1 << 18
 """The size of a block, which is the unit that is recompressed to remove samples."""
 
 
 @frozen(eq=False)
-class Family:
+class MetricFamily:
     """A Prometheus gauge: its name, its help text and how it is aggregated across partitions."""
 
     name: str
@@ -33,32 +33,32 @@ class Family:
     """Whether the samples have a `cluster_name` label even on a single-cluster page."""
 
 
-class Subject(NamedTuple):
+class SampleSubject(NamedTuple):
     """The topic and group that samples describe. The samples are removed when either is deleted."""
 
     topic: str | None = None
     group: str | None = None
 
 
-Page = Mapping[Family, Sequence[tuple[Subject, bytes]]]
+MetricsPage = Mapping[MetricFamily, Sequence[tuple[SampleSubject, bytes]]]
 """The samples of one cluster, without the cluster label. Each line starts with its line break."""
 
 
 class _SampleBlock(NamedTuple):
     """A compressed run of samples from one family and cluster, in single-cluster and multi-cluster form."""
 
-    alone: Packed
-    among_others: Packed
-    subjects: Sequence[Subject]
+    alone: CompressedPiece
+    among_others: CompressedPiece
+    subjects: Sequence[SampleSubject]
     counts: Sequence[int]
     """The number of lines for each subject."""
 
 
-PackedPage = Mapping[Family, Sequence[_SampleBlock]]
+CompressedPage = Mapping[MetricFamily, Sequence[_SampleBlock]]
 """A page that is ready to send. Compressing a large page takes seconds, so it is done before the scrape."""
 
 
-def labels(**values: object) -> str:
+def format_labels(**values: object) -> str:
     """Format keyword arguments as escaped Prometheus labels, without the braces."""
     return ",".join(f'{name}="{str(value).translate(_ESCAPED)}"' for name, value in values.items())
 
@@ -68,17 +68,17 @@ class PageWriter:
 
     def __init__(self, *, each_partition: bool = True) -> None:
         self.each_partition = each_partition
-        self.subject = Subject()
+        self.subject = SampleSubject()
         """The topic and group of the samples that are added next."""
-        self._lines: defaultdict[Family, list[tuple[Subject, bytes]]] = defaultdict(list)
+        self._lines: defaultdict[MetricFamily, list[tuple[SampleSubject, bytes]]] = defaultdict(list)
 
-    def add(self, family: Family, labelled: str, value: float | None) -> None:
+    def add(self, family: MetricFamily, labelled: str, value: float | None) -> None:
         """Add one sample with the given labels. An unknown value (None) is omitted."""
         if value is not None:
             label_text = f"{{{labelled}}}" if labelled else ""
             self._append_lines(family, f"\n{family.name}{label_text} {value}")
 
-    def add_folded(self, family: Family, labelled: str, values: Sequence[float | None]) -> None:
+    def add_folded(self, family: MetricFamily, labelled: str, values: Sequence[float | None]) -> None:
         """Add one sample that aggregates the values.
 
         It is omitted if any value is unknown, because a partial sum would look like falling lag.
@@ -88,7 +88,7 @@ class PageWriter:
             self.add(family, labelled, family.fold(known))
 
     def add_partitions(
-        self, family: Family, labelled: str, partitions: Sequence[str], values: Sequence[float | None]
+        self, family: MetricFamily, labelled: str, partitions: Sequence[str], values: Sequence[float | None]
     ) -> None:
         """Add one sample per partition with its extra labels, or one aggregated sample if per-partition output
         is off.
@@ -104,23 +104,23 @@ class PageWriter:
             ),
         )
 
-    def _append_lines(self, family: Family, lines: str) -> None:
+    def _append_lines(self, family: MetricFamily, lines: str) -> None:
         """Store sample lines for a family under the current subject."""
         if lines:
             self._lines[family].append((self.subject, lines.encode(errors="replace")))
 
-    def page(self) -> Page:
+    def page(self) -> MetricsPage:
         """Return the samples collected so far, by metric family."""
         return dict(self._lines)
 
 
-def pack_page(page: Page, cluster: str) -> PackedPage:
+def compress_page(page: MetricsPage, cluster: str) -> CompressedPage:
     """Compress a page's samples into blocks that are ready to serve, with and without the cluster label."""
     return {family: list(_compress_blocks(samples, family, cluster)) for family, samples in page.items()}
 
 
 def _compress_blocks(
-    samples: Sequence[tuple[Subject, bytes]], family: Family, cluster: str
+    samples: Sequence[tuple[SampleSubject, bytes]], family: MetricFamily, cluster: str
 ) -> Iterator[_SampleBlock]:
     """Split one family's samples into blocks of about `_BLOCK_BYTES`, and compress each block."""
     size = first = 0
@@ -129,14 +129,17 @@ def _compress_blocks(
         if size >= _BLOCK_BYTES or end == len(samples):
             subjects, texts = zip(*samples[first:end], strict=True)
             lines, counts = b"".join(texts), tuple(text.count(b"\n") for text in texts)
-            with_cluster = pack(_add_cluster_label(lines, family, cluster))
+            with_cluster = compress_piece(_add_cluster_label(lines, family, cluster))
             yield _SampleBlock(
-                with_cluster if family.names_cluster else pack(lines), with_cluster, subjects, counts
+                with_cluster if family.names_cluster else compress_piece(lines),
+                with_cluster,
+                subjects,
+                counts,
             )
             size, first = 0, end
 
 
-def without(page: PackedPage, topics: Set[str], groups: Set[str]) -> PackedPage:
+def remove_samples(page: CompressedPage, topics: Set[str], groups: Set[str]) -> CompressedPage:
     """Return the page without the samples of these topics and groups. Only the affected blocks are recompressed."""
     return {
         family: [_filter_block(block, topics, groups) for block in blocks] for family, blocks in page.items()
@@ -150,16 +153,18 @@ def _filter_block(block: _SampleBlock, topics: Set[str], groups: Set[str]) -> _S
         return block
 
     @cache
-    def cut(packed: Packed) -> Packed:
+    def cut(packed: CompressedPiece) -> CompressedPiece:
         """Recompress a piece without the lines of the removed subjects."""
         lines = packed.text().split(b"\n") if any(keep_flags) else []
-        return pack(b"\n".join(compress(lines, chain([True], *map(repeat, keep_flags, block.counts)))))
+        return compress_piece(
+            b"\n".join(compress(lines, chain([True], *map(repeat, keep_flags, block.counts))))
+        )
 
     subjects, counts = tuple(compress(block.subjects, keep_flags)), tuple(compress(block.counts, keep_flags))
     return _SampleBlock(cut(block.alone), cut(block.among_others), subjects, counts)
 
 
-def answer(pages: Sequence[PackedPage]) -> Iterator[Packed]:
+def response_pieces(pages: Sequence[CompressedPage]) -> Iterator[CompressedPiece]:
     """Yield the compressed pieces of a scrape response for one or more clusters, grouped by metric family."""
     for family in dict.fromkeys(family for page in pages for family in page):
         yield _heading(family)
@@ -169,14 +174,14 @@ def answer(pages: Sequence[PackedPage]) -> Iterator[Packed]:
 
 
 @cache
-def _heading(family: Family) -> Packed:
+def _heading(family: MetricFamily) -> CompressedPiece:
     """Return a family's HELP and TYPE lines as a compressed piece."""
-    return pack(f"# HELP {family.name} {family.help}\n# TYPE {family.name} gauge".encode())
+    return compress_piece(f"# HELP {family.name} {family.help}\n# TYPE {family.name} gauge".encode())
 
 
-def _add_cluster_label(lines: bytes, family: Family, cluster: str) -> bytes:
+def _add_cluster_label(lines: bytes, family: MetricFamily, cluster: str) -> bytes:
     """Add the `cluster_name` label to each sample line. This relies on label values containing no line breaks."""
-    prefix, label = f"\n{family.name}".encode(), labels(cluster_name=cluster).encode(errors="replace")
+    prefix, label = f"\n{family.name}".encode(), format_labels(cluster_name=cluster).encode(errors="replace")
     if lines.startswith(prefix + b" "):
         return prefix + b"{" + label + b"}" + lines[len(prefix) :]
     return lines.replace(prefix + b"{", prefix + b"{" + label + b",")

@@ -6,38 +6,42 @@ from typing import Final
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
-from ktui.adapters.cluster.replica_sets import replicas_of
+from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.groups.ends import LeaderRanges
-from ktui.adapters.metrics.text import Family, PageWriter, Subject, labels
+from ktui.adapters.metrics.text import MetricFamily, PageWriter, SampleSubject, format_labels
 
-BROKERS: Final = Family("kafka_brokers", "Number of brokers that are up.")
-BROKER: Final = Family("kafka_broker_info", "1 for each broker that is up.")
-DISK_SIZE: Final = Family("ktui_log_directory_size_bytes", "Total bytes on the log directory's volume.")
-DISK_FREE: Final = Family("ktui_log_directory_free_bytes", "Free bytes on the log directory's volume.")
-TOPIC_SIZE: Final = Family("ktui_topic_size_bytes", "Size of the topic's leader replicas in bytes.")
-PARTITIONS: Final = Family("kafka_topic_partitions", "Number of partitions in the topic.")
-END: Final = Family("kafka_topic_partition_current_offset", "End offset of the partition.")
-START: Final = Family("kafka_topic_partition_oldest_offset", "Log start offset of the partition.")
-LEADER: Final = Family(
+BROKERS: Final = MetricFamily("kafka_brokers", "Number of brokers that are up.")
+BROKER: Final = MetricFamily("kafka_broker_info", "1 for each broker that is up.")
+DISK_SIZE: Final = MetricFamily("ktui_log_directory_size_bytes", "Total bytes on the log directory's volume.")
+DISK_FREE: Final = MetricFamily("ktui_log_directory_free_bytes", "Free bytes on the log directory's volume.")
+TOPIC_SIZE: Final = MetricFamily("ktui_topic_size_bytes", "Size of the topic's leader replicas in bytes.")
+PARTITIONS: Final = MetricFamily("kafka_topic_partitions", "Number of partitions in the topic.")
+END: Final = MetricFamily("kafka_topic_partition_current_offset", "End offset of the partition.")
+START: Final = MetricFamily("kafka_topic_partition_oldest_offset", "Log start offset of the partition.")
+LEADER: Final = MetricFamily(
     "kafka_topic_partition_leader", "Broker ID of the leader, or -1 if there is none.", fold=None
 )
-REPLICAS: Final = Family("kafka_topic_partition_replicas", "Number of replicas.", fold=min)
-IN_SYNC: Final = Family("kafka_topic_partition_in_sync_replica", "Number of in-sync replicas.", fold=min)
-PREFERRED: Final = Family(
+REPLICAS: Final = MetricFamily("kafka_topic_partition_replicas", "Number of replicas.", fold=min)
+IN_SYNC: Final = MetricFamily(
+    "kafka_topic_partition_in_sync_replica", "Number of in-sync replicas.", fold=min
+)
+PREFERRED: Final = MetricFamily(
     "kafka_topic_partition_leader_is_preferred", "1 if the leader is the preferred replica.", fold=min
 )
-SHORT: Final = Family(
+UNDER_REPLICATED: Final = MetricFamily(
     "kafka_topic_partition_under_replicated_partition", "1 if the partition is under-replicated."
 )
-OFFLINE: Final = Family("ktui_partition_offline", "1 if the partition has no leader.")
-UNDER_MIN: Final = Family(
+OFFLINE: Final = MetricFamily("ktui_partition_offline", "1 if the partition has no leader.")
+UNDER_MIN: Final = MetricFamily(
     "kafka_cluster_partition_underminisr", "1 if the ISR is smaller than min.insync.replicas."
 )
-AT_MIN: Final = Family("kafka_cluster_partition_atminisr", "1 if the ISR size equals min.insync.replicas.")
-LATEST: Final = Family("kafka_partition_latest_offset", END.help, names_cluster=True)
-EARLIEST: Final = Family("kafka_partition_earliest_offset", START.help, names_cluster=True)
+AT_MIN: Final = MetricFamily(
+    "kafka_cluster_partition_atminisr", "1 if the ISR size equals min.insync.replicas."
+)
+LATEST: Final = MetricFamily("kafka_partition_latest_offset", END.help, names_cluster=True)
+EARLIEST: Final = MetricFamily("kafka_partition_earliest_offset", START.help, names_cluster=True)
 
 
 def write_brokers(writer: PageWriter, snapshot: ClusterSnapshot) -> None:
@@ -48,9 +52,9 @@ def write_brokers(writer: PageWriter, snapshot: ClusterSnapshot) -> None:
     writer.add(BROKERS, "", len(up))
     for broker in up:
         if broker.host is not None and broker.port is not None:
-            writer.add(BROKER, labels(address=Address(broker.host, broker.port), id=broker.id), 1)
+            writer.add(BROKER, format_labels(address=Address(broker.host, broker.port), id=broker.id), 1)
         for directory in snapshot.sizes.directories.get(broker.id, ()):
-            directory_labels = labels(broker=broker.id, path=directory.path)
+            directory_labels = format_labels(broker=broker.id, path=directory.path)
             writer.add(DISK_SIZE, directory_labels, directory.total_bytes)
             writer.add(DISK_FREE, directory_labels, directory.usable_bytes)
 
@@ -63,9 +67,9 @@ def write_topics(writer: PageWriter, snapshot: ClusterSnapshot, ranges: LeaderRa
     for topic in snapshot.topics:
         if topic.is_deleting:
             continue
-        writer.subject = Subject(topic.name)
-        topic_labels, count = labels(topic=topic.name), topic.partition_count
-        partition_labels += (labels(partition=index) for index in range(len(partition_labels), count))
+        writer.subject = SampleSubject(topic.name)
+        topic_labels, count = format_labels(topic=topic.name), topic.partition_count
+        partition_labels += (format_labels(partition=index) for index in range(len(partition_labels), count))
         writer.add(PARTITIONS, topic_labels, count)
         writer.add(TOPIC_SIZE, topic_labels, snapshot.sizes.by_topic.get(topic.name))
         keys = [(topic.name, index) for index in range(count)]
@@ -78,12 +82,12 @@ def write_topics(writer: PageWriter, snapshot: ClusterSnapshot, ranges: LeaderRa
                 writer.add_partitions(family, topic_labels, partition_labels[:count], values)
 
 
-def _partition_state_values(topic: Topic) -> dict[Family, list[int]]:
+def _partition_state_values(topic: Topic) -> dict[MetricFamily, list[int]]:
     """Return the per-partition values of a topic's leader, replica and ISR metrics, by family."""
     leaders = column(topic.table, Column.LEADER).tolist()
-    replicas = list(map(replicas_of, column(topic.table, Column.REPLICAS)))
+    replicas = list(map(lookup_replicas, column(topic.table, Column.REPLICAS)))
     counts = list(map(len, replicas))
-    in_sync = [len(replicas_of(number)) for number in column(topic.table, Column.ISR)]
+    in_sync = [len(lookup_replicas(number)) for number in column(topic.table, Column.ISR)]
     states = {
         LEADER: leaders,
         OFFLINE: [int(leader < 0) for leader in leaders],
@@ -92,7 +96,7 @@ def _partition_state_values(topic: Topic) -> dict[Family, list[int]]:
         PREFERRED: [
             int(assigned[:1] == (leader,)) for leader, assigned in zip(leaders, replicas, strict=True)
         ],
-        SHORT: [int(isr_size < count) for isr_size, count in zip(in_sync, counts, strict=True)],
+        UNDER_REPLICATED: [int(isr_size < count) for isr_size, count in zip(in_sync, counts, strict=True)],
     }
     if (min_isr := topic.settings.min_isr) is not None:
         needed = [min_isr if topic.settings.is_strict else min(min_isr, count) for count in counts]

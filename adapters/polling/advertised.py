@@ -14,9 +14,9 @@ from typing import Final
 
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.cluster.model import UNREACHABLE_LISTENERS
-from ktui.adapters.common.errors import AdapterError, ClusterMismatch, ConnectFailed
+from ktui.adapters.common.errors import AdapterError, ClusterMismatchError, ConnectError
 from ktui.adapters.polling.mode_and_log_dirs import ModePoller
-from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
 PROBE_PERIOD_S: Final = 5.0
@@ -50,7 +50,7 @@ class AdvertisedPoller(Poller):
         await self.state.is_oriented.wait()
         # A probe connects to every broker, so give distant ones the time to finish TLS and SASL first.
         with suppress(TimeoutError):
-            async with asyncio.timeout(QUICK_S):
+            async with asyncio.timeout(QUICK_TIMEOUT_S):
                 await self._versions.first_round.wait()
         self._has_probed = self._needs_probe()
         if not self._has_probed:
@@ -63,7 +63,7 @@ class AdvertisedPoller(Poller):
             )
         except ExceptionGroup as group:
             # `MismatchPoller` reports addresses that lead to another cluster.
-            are_foreign = all(isinstance(error, ClusterMismatch) for error in group.exceptions)
+            are_foreign = all(isinstance(error, ClusterMismatchError) for error in group.exceptions)
             if self._needs_probe() and not are_foreign:
                 raise AdapterError(self._unreachable_message(brokers, group.exceptions[0])) from None
         else:
@@ -82,7 +82,7 @@ class AdvertisedPoller(Poller):
     def _unreachable_message(self, brokers: list[int], error: Exception) -> str:
         """Return the fault message that names the first broker's unreachable address and the error."""
         address = self.state.pool.address_of(brokers[0])
-        detail = f"{error.step}: {error.reason}" if isinstance(error, ConnectFailed) else str(error)
+        detail = f"{error.step}: {error.reason}" if isinstance(error, ConnectError) else str(error)
         suffix = f"; all {len(brokers)} brokers failed" if len(brokers) > 1 else ""
         return (
             f"broker {brokers[0]} advertises {address}, which is not reachable from here ({detail}){suffix}"

@@ -23,19 +23,19 @@ from ktui.adapters.cluster.model import OTHER_CLUSTER, Broker, BrokerState, Mode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
-    ClusterMismatch,
-    ConnectFailed,
+    ClusterMismatchError,
+    ConnectError,
     NoResponseError,
-    WrongCluster,
+    WrongClusterError,
 )
-from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
 FOREIGN: Final = OTHER_CLUSTER[1]
 """The location of the fault when the responding brokers belong to an unexpected cluster."""
-ASKED_AT_ONCE: Final = 8
+MAX_FALLBACK_BROKERS: Final = 8
 """The number of brokers that are queried in parallel after the usual one failed to respond."""
-PROBE_S: Final = 0.8
+PROBE_TIMEOUT_S: Final = 0.8
 """The time within which a fenced broker must respond, or else it counts as missing."""
 FENCED_WITHIN_S: Final = 30.0
 """A restored quorum fences a dead broker within this time (`broker.session.timeout.ms` is 9 s by default)."""
@@ -65,8 +65,8 @@ class BrokersPoller(Poller):
     def on_failure(self, error: AdapterError) -> None:
         """Report a failed poll. The fault is blocking if the cluster is unreachable or is the wrong one."""
         self.last_error = error
-        is_foreign = isinstance(error, WrongCluster)
-        blocks = is_foreign or isinstance(error, ConnectFailed | NoResponseError)
+        is_foreign = isinstance(error, WrongClusterError)
+        blocks = is_foreign or isinstance(error, ConnectError | NoResponseError)
         where = FOREIGN if is_foreign else self.where
         self.state.set_fault(self.what, where, str(error), blocks=blocks)
         self.state.clear_faults_except(self.what, (where,))
@@ -75,7 +75,7 @@ class BrokersPoller(Poller):
         """Fetch and report the broker list, then probe the fenced brokers and those that may be dead."""
         try:
             response = await self._describe_cluster()
-        except ClusterMismatch:
+        except ClusterMismatchError:
             if not (self.state.follows_replacement and self.switch_to_replacement()):
                 raise
             response = await self._describe_cluster()
@@ -114,7 +114,7 @@ class BrokersPoller(Poller):
         return frozenset(
             broker
             for broker, error in zip(suspects, errors, strict=True)
-            if isinstance(error, ConnectFailed) and error.is_refused
+            if isinstance(error, ConnectError) and error.is_refused
         )
 
     def _replacement_cluster_id(self) -> str | None:
@@ -146,10 +146,12 @@ class BrokersPoller(Poller):
         After a failure, query several brokers at once and use the first response, since only one broker may be
         hung.
         """
-        links: list[Link] = [self.state.any_broker(timeout_s=QUICK_S)]
+        links: list[Link] = [self.state.any_broker(timeout_s=QUICK_TIMEOUT_S)]
         if self._last_request_failed:
-            known = random.sample(list(self.state.brokers), min(ASKED_AT_ONCE, len(self.state.brokers)))
-            links += [self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_S) for broker in known]
+            known = random.sample(
+                list(self.state.brokers), min(MAX_FALLBACK_BROKERS, len(self.state.brokers))
+            )
+            links += [self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_TIMEOUT_S) for broker in known]
         self._last_request_failed = True
         attempts = [partial(self._describe_on_link, link) for link in links]
         try:
@@ -169,10 +171,12 @@ class BrokersPoller(Poller):
         return response
 
     def _check_cluster_id(self, cluster_id: str | None) -> None:
-        """Raise WrongCluster if the user expects a different cluster ID."""
+        """Raise WrongClusterError if the user expects a different cluster ID."""
         expected = self.state.target.expect_cluster_id
         if expected is not None and cluster_id != expected:
-            raise WrongCluster(f"this is cluster {cluster_id}, but --expect-cluster-id requires {expected}")
+            raise WrongClusterError(
+                f"this is cluster {cluster_id}, but --expect-cluster-id requires {expected}"
+            )
 
     def _report_brokers(self, response: ClusterDescription) -> None:
         """Store the described brokers and emit events for them and for the cluster ID."""
@@ -201,7 +205,7 @@ class BrokersPoller(Poller):
 
     async def _probe(self, broker_id: int) -> AdapterError | None:
         """Send ApiVersions to a broker, and return the error, or None if it responds."""
-        link = self.state.pool.link(broker_id, Lane.READ, timeout_s=PROBE_S, is_urgent=True)
+        link = self.state.pool.link(broker_id, Lane.READ, timeout_s=PROBE_TIMEOUT_S, is_urgent=True)
         try:
             await api_versions(link)
         except AdapterError as error:

@@ -9,7 +9,7 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError
-from ktui.adapters.polling.poller import QUICK_S, PollState
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, PollState
 
 _VOTERS: Final = "controller.quorum.voters"
 _BOOTSTRAP: Final = "controller.quorum.bootstrap.servers"
@@ -17,7 +17,7 @@ _MAX_BROKERS_TRIED: Final = 3
 """The number of brokers that are queried for their configuration."""
 
 
-class Configured(NamedTuple):
+class ConfiguredControllers(NamedTuple):
     """The controller addresses in a broker's configuration.
 
     `by_id` comes from `controller.quorum.voters`. `others` comes from `controller.quorum.bootstrap.servers`,
@@ -28,19 +28,19 @@ class Configured(NamedTuple):
     others: Sequence[Address]
 
 
-async def configured_controllers(state: PollState) -> Configured:
+async def fetch_configured_controllers(state: PollState) -> ConfiguredControllers:
     """Read the controllers' addresses from a broker's configuration. Raises AdapterError if no broker reports any."""
     error: AdapterError = NoResponseError("no broker reports the controllers' addresses")
     for broker in _candidate_brokers(state):
-        link = state.pool.link(broker, Lane.BULK, timeout_s=QUICK_S)
+        link = state.pool.link(broker, Lane.BULK, timeout_s=QUICK_TIMEOUT_S)
         try:
             values = await describe_broker_configs(link, broker, keys=(_VOTERS, _BOOTSTRAP))
         except AdapterError as failure:
             error = failure
             continue
         texts = {name: value.value or "" for name, value in values.items()}
-        found = Configured(
-            voters_in(texts.get(_VOTERS, "")), _parse_addresses_or_empty(texts.get(_BOOTSTRAP, ""))
+        found = ConfiguredControllers(
+            parse_voters(texts.get(_VOTERS, "")), _parse_addresses_or_empty(texts.get(_BOOTSTRAP, ""))
         )
         if found.by_id or found.others:
             return found
@@ -52,7 +52,7 @@ def _candidate_brokers(state: PollState) -> Iterator[int]:
     yield from state.nearest_first(state.up)[:_MAX_BROKERS_TRIED]
 
 
-def voters_in(text: str) -> dict[int, Address]:
+def parse_voters(text: str) -> dict[int, Address]:
     """Parse `1@host:port,2@host:port` into addresses by node ID, skipping malformed entries."""
     voters: dict[int, Address] = {}
     for part in text.split(","):

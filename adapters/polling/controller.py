@@ -15,9 +15,9 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.requests.describe_cluster import cluster_of_controller
+from ktui.adapters.client.requests.describe_cluster import read_controller_cluster_id
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
-from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, in_steps
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
 from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
 from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, QuorumObserved
 from ktui.adapters.cluster.model import Controller, Mode
@@ -25,36 +25,36 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
-    ClusterMismatch,
-    ConnectFailed,
-    NotSupported,
+    ClusterMismatchError,
+    ConnectError,
+    NotSupportedError,
     RequestError,
 )
-from ktui.adapters.polling.configured import configured_controllers
+from ktui.adapters.polling.configured import fetch_configured_controllers
 from ktui.adapters.polling.mismatches import RECHECK_PERIOD_S
-from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
 SEARCH_PERIOD_S: Final = 0.25
-DIRECT_S: Final = 1.0
+DIRECT_TIMEOUT_S: Final = 1.0
 """The timeout for a direct request, which a controller serves from memory."""
-FORWARDED_S: Final = 20.0
+FORWARDED_TIMEOUT_S: Final = 20.0
 """The timeout for a forwarded request. A broker responds to a held request as soon as there is a controller."""
 ROUND_S: Final = 0.6
-PATIENCE_S: Final = 2.5
+UNKNOWN_AFTER_S: Final = 2.5
 """The time without a response after which the controller counts as unknown."""
-DIRECT_AGAIN_S: Final = 30.0
+DIRECT_RETRY_INTERVAL_S: Final = 30.0
 """The time after which an unreachable controller is tried again."""
-LOOK_UP_AGAIN_S: Final = 10.0
-WITNESSES: Final = 3
+LOOKUP_INTERVAL_S: Final = 10.0
+MAX_BROKERS_QUERIED: Final = 3
 """The number of brokers that are queried at once."""
 
-_PERMANENT_ERRORS: Final = (AuthorizationError, NotSupported)
+_PERMANENT_ERRORS: Final = (AuthorizationError, NotSupportedError)
 """The errors that a retry cannot fix."""
 _ADDRESS_FAULT: Final = "controller address"
 NO_LEADER: Final = "no quorum leader"
-NOBODY: Final = "no broker or controller is responding"
-ControllerNode = int | Address
+NO_NODE_RESPONDING: Final = "no broker or controller is responding"
+QuorumTarget = int | Address
 """A node to send DescribeQuorum to: a broker ID or a controller's address."""
 
 
@@ -79,7 +79,7 @@ class ControllerPoller(Poller):
         self._endpoints: Mapping[int, Address] = {}
         self._configured: Sequence[Address] = ()
         """The controllers in a broker's configuration, looked up only while no response lists their endpoints."""
-        self._looked_up_at = -LOOK_UP_AGAIN_S
+        self._looked_up_at = -LOOKUP_INTERVAL_S
         self._check_at: dict[Address, float] = {}
         """When the cluster id of each named controller is due to be checked again."""
         self.foreign: dict[Address, str] = {}
@@ -90,10 +90,10 @@ class ControllerPoller(Poller):
         self._last_metadata: RawMetadata | None = None
         self.is_decided = asyncio.Event()
         """Set once the controller, or the reason why it is unknown, has been reported."""
-        self._preferred_node: ControllerNode | None = None
+        self._preferred_node: QuorumTarget | None = None
         self._responded_at = time.monotonic()
-        self._pending: dict[ControllerNode, asyncio.Task[QuorumResponse]] = {}
-        self._errors: dict[ControllerNode, AdapterError] = {}
+        self._pending: dict[QuorumTarget, asyncio.Task[QuorumResponse]] = {}
+        self._errors: dict[QuorumTarget, AdapterError] = {}
         self._rounds = 0
         self._direct_tried_at: dict[Address, float] = {}
 
@@ -130,7 +130,7 @@ class ControllerPoller(Poller):
             self.state.emit()
             return
         self._last_metadata = raw
-        controller_id = (await in_steps(MetadataDecoder().decode_named(raw))).header.controller_id
+        controller_id = (await run_steps(MetadataDecoder().decode_named(raw))).header.controller_id
         self.state.controller_id = controller_id
         self.state.is_controller_told.set()
         stamp = self.state.stamp()
@@ -165,10 +165,10 @@ class ControllerPoller(Poller):
 
     async def _fetch_cluster_id(self, address: Address) -> str | None:
         """Return the cluster ID of the controller at `address`, or None if the request fails."""
-        link = self.state.controllers.link(address, Lane.READ, timeout_s=DIRECT_S, is_urgent=True)
+        link = self.state.controllers.link(address, Lane.READ, timeout_s=DIRECT_TIMEOUT_S, is_urgent=True)
         try:
-            return await cluster_of_controller(link)
-        except ClusterMismatch as mismatch:
+            return await read_controller_cluster_id(link)
+        except ClusterMismatchError as mismatch:
             return mismatch.found
         except AdapterError:
             return None
@@ -220,11 +220,15 @@ class ControllerPoller(Poller):
         named controllers, since those may be only the hung one and some followers.
         """
         now = time.monotonic()
-        if self._endpoints or self.state.mode is not Mode.KRAFT or now - self._looked_up_at < LOOK_UP_AGAIN_S:
+        if (
+            self._endpoints
+            or self.state.mode is not Mode.KRAFT
+            or now - self._looked_up_at < LOOKUP_INTERVAL_S
+        ):
             return
         self._looked_up_at = now
         with suppress(AdapterError):
-            found = await configured_controllers(self.state)
+            found = await fetch_configured_controllers(self.state)
             self._configured = (*found.by_id.values(), *found.others)
             self._responded_at = time.monotonic()  # Give the new controllers time to respond too.
 
@@ -246,10 +250,10 @@ class ControllerPoller(Poller):
         )
 
     def _has_timed_out(self) -> bool:
-        """Return whether no valid response has arrived for longer than `PATIENCE_S`."""
-        return time.monotonic() - self._responded_at > PATIENCE_S
+        """Return whether no valid response has arrived for longer than `UNKNOWN_AFTER_S`."""
+        return time.monotonic() - self._responded_at > UNKNOWN_AFTER_S
 
-    def _next_candidates(self) -> list[ControllerNode]:
+    def _next_candidates(self) -> list[QuorumTarget]:
         """Return the nodes to query: all known controllers, and a few brokers that rotate with each call."""
         named = [
             address for address in self.state.target.bootstrap_controllers if address not in self.foreign
@@ -258,13 +262,13 @@ class ControllerPoller(Poller):
         up = self.state.up
         shift = self._rounds % len(up) if up else 0
         self._rounds += 1
-        return [*dict.fromkeys(controllers), *(up[shift:] + up[:shift])[:WITNESSES]]
+        return [*dict.fromkeys(controllers), *(up[shift:] + up[:shift])[:MAX_BROKERS_QUERIED]]
 
-    async def _describe_quorum(self, node: ControllerNode) -> QuorumResponse:
+    async def _describe_quorum(self, node: QuorumTarget) -> QuorumResponse:
         """Send DescribeQuorum directly to a controller's address, or to a broker that forwards it."""
         if isinstance(node, Address):
             return await self._describe_directly(node)
-        timeout_s = QUICK_S if node == self._preferred_node else FORWARDED_S
+        timeout_s = QUICK_TIMEOUT_S if node == self._preferred_node else FORWARDED_TIMEOUT_S
         return await describe_quorum(self.state.pool.link(node, Lane.FORWARD, timeout_s=timeout_s))
 
     async def _describe_directly(self, address: Address) -> QuorumResponse:
@@ -272,10 +276,10 @@ class ControllerPoller(Poller):
 
         Brokers then forward the request instead.
         """
-        link = self.state.controllers.link(address, Lane.READ, timeout_s=DIRECT_S, is_urgent=True)
+        link = self.state.controllers.link(address, Lane.READ, timeout_s=DIRECT_TIMEOUT_S, is_urgent=True)
         try:
             response = await describe_quorum(link)
-        except ClusterMismatch as mismatch:
+        except ClusterMismatchError as mismatch:
             self.state.set_fault(_ADDRESS_FAULT, str(address), mismatch.reason)
             raise
         except AdapterError:
@@ -284,7 +288,7 @@ class ControllerPoller(Poller):
         self.state.clear_fault(_ADDRESS_FAULT, str(address))
         return response
 
-    def _apply_response(self, response: QuorumResponse, node: ControllerNode) -> None:
+    def _apply_response(self, response: QuorumResponse, node: QuorumTarget) -> None:
         """Report the leader and quorum in a response, and prefer `node` for the next poll.
 
         Raises RequestError if the leader epoch is older than the last one seen.
@@ -328,7 +332,7 @@ class ControllerPoller(Poller):
         if endpoint is None or endpoint == self._preferred_node:
             return
         now = time.monotonic()
-        if now - self._direct_tried_at.get(endpoint, -DIRECT_AGAIN_S) >= DIRECT_AGAIN_S:
+        if now - self._direct_tried_at.get(endpoint, -DIRECT_RETRY_INTERVAL_S) >= DIRECT_RETRY_INTERVAL_S:
             self._direct_tried_at[endpoint] = now
             task = self._pending[endpoint] = asyncio.create_task(self._describe_quorum(endpoint))
             task.add_done_callback(lambda done: self._finish_direct_attempt(endpoint, done))
@@ -347,9 +351,9 @@ class ControllerPoller(Poller):
         stamp = self.state.stamp()
         reason = self._unknown_reason()
         is_absent = self.state.has_no_quorum = reason == NO_LEADER
-        if reason in (NO_LEADER, NOBODY):
+        if reason in (NO_LEADER, NO_NODE_RESPONDING):
             self._on_quorum(None)
-        if reason == NOBODY:
+        if reason == NO_NODE_RESPONDING:
             self._last = None  # The cluster may come back recreated, with epochs starting at 1.
         self._emit_without_refresh(
             ControllerChanged(stamp, None, reason, is_absent), QuorumObserved(stamp, None)
@@ -374,10 +378,10 @@ class ControllerPoller(Poller):
         denied = next((error for error in errors if isinstance(error, _PERMANENT_ERRORS)), None)
         if denied is not None:
             return "needs Describe on Cluster" if isinstance(denied, AuthorizationError) else str(denied)
-        reached = [error for error in errors if not isinstance(error, ConnectFailed)]
+        reached = [error for error in errors if not isinstance(error, ConnectError)]
         if reached or self._pending:
             return NO_LEADER
-        return NOBODY
+        return NO_NODE_RESPONDING
 
     def _cancel_pending(self) -> None:
         for task in self._pending.values():

@@ -7,11 +7,11 @@ from typing import Final
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.broker_defaults import describe_broker_defaults
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
-from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 600.0
 SEARCH_PERIOD_S: Final = 1.0
-ASKED: Final = 3
+MAX_BROKERS_TRIED: Final = 3
 """The number of brokers to try. Their config files should agree."""
 
 
@@ -39,8 +39,8 @@ class DefaultsPoller(Poller):
         """Fetch and store the defaults from the first broker that responds. Raises AdapterError if none does."""
         await self.state.is_oriented.wait()
         error: AdapterError = NoResponseError("no broker is up")
-        for broker in self.state.nearest_first(self.state.up)[:ASKED]:
-            link = self.state.pool.link(broker, Lane.BULK, timeout_s=QUICK_S)
+        for broker in self.state.nearest_first(self.state.up)[:MAX_BROKERS_TRIED]:
+            link = self.state.pool.link(broker, Lane.BULK, timeout_s=QUICK_TIMEOUT_S)
             try:
                 self.state.log.defaults = await describe_broker_defaults(link, broker)
                 self._is_settled = True

@@ -9,7 +9,7 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.cluster.events import LogDirsObserved
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.polling.poller import QUICK_S, Poller
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller
 
 PERIOD_S: Final = 30.0
 
@@ -32,7 +32,7 @@ class DisksPoller(Poller):
 
     async def _poll_broker(self, broker: int) -> None:
         """Describe and report one broker's log directories, ignoring errors."""
-        link = self.state.pool.link(broker, Lane.BULK, timeout_s=QUICK_S)
+        link = self.state.pool.link(broker, Lane.BULK, timeout_s=QUICK_TIMEOUT_S)
         try:
             response = await describe_log_dirs(link, {})
         except AdapterError:

@@ -17,24 +17,24 @@ from ktui.adapters.client.requests.describe_cluster import controllers_by_id
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse
 from ktui.adapters.client.requests.metadata_log import known_leader
 from ktui.adapters.cluster.events import ControllersAsked
-from ktui.adapters.cluster.model import AskedController, Quorum
+from ktui.adapters.cluster.model import ControllerProbe, Quorum
 from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
-    ClusterMismatch,
-    ConnectFailed,
+    ClusterMismatchError,
+    ConnectError,
     ConnectStep,
     NoResponseError,
-    WayFailed,
+    TunnelConnectError,
 )
-from ktui.adapters.polling.configured import configured_controllers
+from ktui.adapters.polling.configured import fetch_configured_controllers
 from ktui.adapters.polling.poller import Poller, PollState
 
 PERIOD_S: Final = 1.0
-ANSWER_S: Final = 1.0
+RESPONSE_TIMEOUT_S: Final = 1.0
 """The timeout for a request, which a controller serves from memory."""
-LOOK_UP_AGAIN_S: Final = 10.0
+LOOKUP_INTERVAL_S: Final = 10.0
 SILENT: Final = "no response"
 
 
@@ -53,11 +53,11 @@ class EachControllerPoller(Poller):
         """The voters' addresses by ID, as reported by the last leader."""
         self._unidentified: Sequence[Address] = ()
         """The addresses of controllers whose ID is unknown."""
-        self._looked_up_at = -LOOK_UP_AGAIN_S
+        self._looked_up_at = -LOOKUP_INTERVAL_S
         self._heard_at: dict[int | str | None, float] = {}
         """When the leader or ktui last heard from each controller, in seconds since the epoch."""
         self._log_ends: dict[int | str | None, int] = {}
-        self._last_results: tuple[AskedController, ...] = ()
+        self._last_results: tuple[ControllerProbe, ...] = ()
 
     def period_s(self) -> float:
         return PERIOD_S
@@ -106,12 +106,12 @@ class EachControllerPoller(Poller):
     async def _look_up_addresses(self) -> None:
         """Look up the controllers' addresses in a broker's configuration, falling back to those that the user named."""
         now = time.monotonic()
-        if now - self._looked_up_at < LOOK_UP_AGAIN_S:
+        if now - self._looked_up_at < LOOKUP_INTERVAL_S:
             return
         self._looked_up_at = now
         named: Sequence[Address] = self.state.target.bootstrap_controllers
         try:
-            found = await configured_controllers(self.state)
+            found = await fetch_configured_controllers(self.state)
         except AdapterError:
             self._unidentified = named
         else:
@@ -133,22 +133,24 @@ class EachControllerPoller(Poller):
 
     def _link(self, address: Address) -> Link:
         """Return a link to the controller at `address`."""
-        return self.state.controllers.link(address, Lane.READ, timeout_s=ANSWER_S, is_urgent=True)
+        return self.state.controllers.link(address, Lane.READ, timeout_s=RESPONSE_TIMEOUT_S, is_urgent=True)
 
-    async def _query_controller(self, controller: int | None, address: Address | None) -> AskedController:
+    async def _query_controller(self, controller: int | None, address: Address | None) -> ControllerProbe:
         """Query one controller for the leader that it knows, and return the result or the reason for the failure."""
         if address is None:
-            return AskedController(controller, None, None, reason="its address is unknown")
+            return ControllerProbe(controller, None, None, reason="its address is unknown")
         address_text = str(address)
         try:
             leader = await known_leader(self._link(address), cluster_id=self.state.expected_cluster_id)
         except AdapterError as error:
-            result = AskedController(controller, address_text, is_there(error), reason=why(error))
+            result = ControllerProbe(
+                controller, address_text, is_node_responding(error), reason=short_failure_reason(error)
+            )
         else:
-            result = AskedController(controller, address_text, True, leader_id=leader.id, epoch=leader.epoch)
+            result = ControllerProbe(controller, address_text, True, leader_id=leader.id, epoch=leader.epoch)
         return self._with_history(result)
 
-    def _with_history(self, result: AskedController) -> AskedController:
+    def _with_history(self, result: ControllerProbe) -> ControllerProbe:
         """Return the result with the time since which it has held and the controller's last known log end offset."""
         now, key = time.time(), result.address if result.id is None else result.id
         before = next(
@@ -173,23 +175,23 @@ class EachControllerPoller(Poller):
         )
 
 
-def is_there(error: AdapterError) -> bool | None:
+def is_node_responding(error: AdapterError) -> bool | None:
     """Return whether an error shows that the node responds, even with a rejection.
 
     Return None if the failure is in the path to the node: the tunnel, DNS, or an address of another cluster.
     """
-    if isinstance(error, WayFailed | ClusterMismatch):
+    if isinstance(error, TunnelConnectError | ClusterMismatchError):
         return None
-    if isinstance(error, ConnectFailed) and error.step is ConnectStep.NAME:
+    if isinstance(error, ConnectError) and error.step is ConnectStep.NAME:
         return None
-    if isinstance(error, ConnectFailed):
+    if isinstance(error, ConnectError):
         return error.step is not ConnectStep.CONNECT and not error.is_silent
     return not isinstance(error, NoResponseError)
 
 
-def why(error: AdapterError) -> str:
+def short_failure_reason(error: AdapterError) -> str:
     """Return the reason for an error without the address, which is shown separately."""
-    if isinstance(error, ConnectFailed):
+    if isinstance(error, ConnectError):
         return SILENT if error.is_silent else error.reason
     return SILENT if isinstance(error, NoResponseError) else str(error)
 

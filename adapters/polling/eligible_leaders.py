@@ -12,14 +12,14 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.requests.topic_partitions import PAGE, describe_partitions_of
+from ktui.adapters.client.requests.topic_partitions import PARTITIONS_PER_PAGE, describe_partitions_by_topic
 from ktui.adapters.cluster.elections import CandidatesByTopic, LeaderCandidates
 from ktui.adapters.cluster.events import EligibleLeadersObserved
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.common.errors import NotSupported
+from ktui.adapters.common.errors import NotSupportedError
 from ktui.adapters.polling.poller import Poller, PollState
 
 PERIOD_S: Final = 1.0
@@ -81,7 +81,7 @@ class EligibleLeadersPoller(Poller):
         partitions, now = 0, time.monotonic()
         for topic in sorted(affected.values(), key=described_at):
             partitions += topic.partition_count
-            if now - described_at(topic) < REFRESH_S or (due and partitions > PAGE):
+            if now - described_at(topic) < REFRESH_S or (due and partitions > PARTITIONS_PER_PAGE):
                 break
             due.append(topic)
         return due
@@ -90,8 +90,8 @@ class EligibleLeadersPoller(Poller):
         """Describe the topics, and return their leader candidates by topic and partition."""
         link = self.state.any_broker(Lane.BULK, timeout_s=TIMEOUT_S)
         try:
-            described = await describe_partitions_of(link, [topic.name for topic in topics])
-        except NotSupported:  # a release without this request has no ELR either
+            described = await describe_partitions_by_topic(link, [topic.name for topic in topics])
+        except NotSupportedError:  # a release without this request has no ELR either
             described = {}
         found: dict[str, dict[int, LeaderCandidates]] = {}
         for topic in topics:

@@ -17,9 +17,9 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.cluster_id import verified_pool
 from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
 
-PATIENCE_S: Final = 0.1
+CONNECT_WAIT_S: Final = 0.1
 """The longest wait for the connection here. Any further waiting is left to the code that needs the response."""
-FIRST_WHOLE_S: Final = 30.0
+FIRST_METADATA_TIMEOUT_S: Final = 30.0
 """The timeout for the first full Metadata response, when the cluster's size is still unknown."""
 
 
@@ -31,7 +31,7 @@ class HeadStart:
     topics: asyncio.Task[RawMetadata]
 
 
-async def head_start(target: ConnectionConfig) -> HeadStart | None:
+async def prefetch_metadata(target: ConnectionConfig) -> HeadStart | None:
     """Start a Metadata request for all topics, or return None if another source provides the topics.
 
     Raises ConfigError if a configured file cannot be used.
@@ -39,11 +39,11 @@ async def head_start(target: ConnectionConfig) -> HeadStart | None:
     if target.live_log or not target.bootstrap_servers:
         return None
     pool = verified_pool(target)
-    link = pool.bootstrap_link(Lane.WHOLE, timeout_s=max(FIRST_WHOLE_S, target.timeout_s))
+    link = pool.bootstrap_link(Lane.WHOLE, timeout_s=max(FIRST_METADATA_TIMEOUT_S, target.timeout_s))
     is_connected = asyncio.Event()
     topics = asyncio.create_task(_fetch_all_metadata(link, is_connected))
     waiting = asyncio.create_task(is_connected.wait())
-    await asyncio.wait({topics, waiting}, timeout=PATIENCE_S, return_when=asyncio.FIRST_COMPLETED)
+    await asyncio.wait({topics, waiting}, timeout=CONNECT_WAIT_S, return_when=asyncio.FIRST_COMPLETED)
     waiting.cancel()
     topics.add_done_callback(_retrieve_exception)
     return HeadStart(pool, topics)

@@ -16,18 +16,18 @@ from typing import Final
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
-from ktui.adapters.client.requests.metadata.missing import MissingNames, missing_names
-from ktui.adapters.cluster.model import HIDDEN, NONE_TOLD
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupported
-from ktui.adapters.polling.poller import QUICK_S, PollState
+from ktui.adapters.client.requests.metadata.missing import MissingNames, classify_missing_topics
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_TOPICS_RETURNED
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, PollState
 from ktui.aliases import method_aliases
 
-LOOK_S: Final = 10.0
-SMALL_BYTES: Final = 100_000
+CHECK_INTERVAL_S: Final = 10.0
+LARGE_METADATA_BYTES: Final = 100_000
 """The Metadata response size from which log directories are not described just to count hidden topics."""
-LARGE_DISKS_S: Final = 10.0
+LARGE_LOG_DIRS_TIMEOUT_S: Final = 10.0
 """The timeout for describing a large cluster's log directories when they are needed anyway."""
-NAMES_AT_ONCE: Final = 2_000
+NAMES_PER_REQUEST: Final = 2_000
 _METADATA_LOG_NAME: Final = "__cluster_metadata"
 """The metadata log has a directory, but Metadata never lists it as a topic."""
 _NEEDS_DESCRIBE: Final = "needs Describe on Topic"
@@ -44,17 +44,17 @@ async def unlisted_names(on_disks: Iterable[Collection[str]], listed: Collection
     return names
 
 
-async def sort_missing(link: Callable[[], Link], names: Collection[str]) -> MissingNames:
+async def classify_missing_in_batches(link: Callable[[], Link], names: Collection[str]) -> MissingNames:
     """Request these topics by name to learn which are deleted and which are hidden. Raises AdapterError."""
     result, ordered = MissingNames(), sorted(names)
-    for start in range(0, len(ordered), NAMES_AT_ONCE):
-        batch = await missing_names(link(), ordered[start : start + NAMES_AT_ONCE])
+    for start in range(0, len(ordered), NAMES_PER_REQUEST):
+        batch = await classify_missing_topics(link(), ordered[start : start + NAMES_PER_REQUEST])
         result.gone += batch.gone
         result.hidden += batch.hidden
     return result
 
 
-def hidden_count(hidden: int, *, is_any: bool) -> str:
+def hidden_topics_message(hidden: int, *, is_any: bool) -> str:
     """Return a message with the missing permission and the number of hidden topics.
 
     `is_any` is whether any topic is visible.
@@ -83,7 +83,7 @@ class HiddenTopics:
 
     async def classify(self, names: Collection[str]) -> MissingNames:
         """Request topics by name to learn which are deleted and which are hidden. Raises AdapterError."""
-        return await sort_missing(lambda: self._state.any_broker(Lane.READ), names)
+        return await classify_missing_in_batches(lambda: self._state.any_broker(Lane.READ), names)
 
     async def check(self, told: Collection[str], answer_bytes: int) -> None:
         """Count and report the topics that are on disk but not in Metadata, unless they were counted recently.
@@ -91,13 +91,13 @@ class HiddenTopics:
         `told` has the names of the visible topics, and `answer_bytes` is the size of the Metadata response.
         """
         now, has_visible = monotonic(), bool(told)
-        if has_visible is self._had_visible and now - self._checked_at < LOOK_S:
+        if has_visible is self._had_visible and now - self._checked_at < CHECK_INTERVAL_S:
             return
         self._had_visible, self._checked_at = has_visible, now
         with suppress(TimeoutError):  # Topics may arrive before the brokers are known.
-            async with asyncio.timeout(QUICK_S):
+            async with asyncio.timeout(QUICK_TIMEOUT_S):
                 await self._state.is_oriented.wait()
-        is_large = answer_bytes >= SMALL_BYTES
+        is_large = answer_bytes >= LARGE_METADATA_BYTES
         may_query = not has_visible or (self._describes_log_dirs and not is_large)
         self._failures = {}
         try:
@@ -125,7 +125,9 @@ class HiddenTopics:
         failures = self._failures
         if not self.counts_at_any_size:
             failures = {
-                broker: error for broker, error in failures.items() if not isinstance(error, NotSupported)
+                broker: error
+                for broker, error in failures.items()
+                if not isinstance(error, NotSupportedError)
             }
             if len(failures) < len(self._state.up):
                 return None
@@ -150,7 +152,7 @@ class HiddenTopics:
         """Fetch and cache the topic names on disk for the brokers that have none cached. Raises AuthorizationError."""
         unknown = [broker for broker in self._state.up if broker not in self._state.on_disk]
         listings = await asyncio.gather(
-            *(self._fetch_disk_listing(broker, LARGE_DISKS_S) for broker in unknown)
+            *(self._fetch_disk_listing(broker, LARGE_LOG_DIRS_TIMEOUT_S) for broker in unknown)
         )
         self._state.on_disk |= {
             broker: names for broker, names in zip(unknown, listings, strict=True) if names
@@ -168,7 +170,7 @@ class HiddenTopics:
             known = {**known, **dict(zip(unknown, listings, strict=True))}
         return [known.get(broker, ()) for broker in up]
 
-    async def _fetch_disk_listing(self, broker: int, timeout_s: float = QUICK_S) -> Collection[str]:
+    async def _fetch_disk_listing(self, broker: int, timeout_s: float = QUICK_TIMEOUT_S) -> Collection[str]:
         """Return the topic names in a broker's log directories, or record the error and return nothing.
 
         Raises AuthorizationError.
@@ -187,10 +189,12 @@ class HiddenTopics:
 
         A count of None is unknown, either for the reason `gap` or for lack of a permission.
         """
-        fault, other_fault = (HIDDEN, NONE_TOLD) if has_visible else (NONE_TOLD, HIDDEN)
+        fault, other_fault = (
+            (HIDDEN_TOPICS, NO_TOPICS_RETURNED) if has_visible else (NO_TOPICS_RETURNED, HIDDEN_TOPICS)
+        )
         self._state.clear_fault(*other_fault)
         if hidden:
-            self._state.set_fault(*fault, hidden_count(hidden, is_any=has_visible))
+            self._state.set_fault(*fault, hidden_topics_message(hidden, is_any=has_visible))
         elif gap is not None:
             self._state.set_fault(*fault, gap)
         elif hidden is None:

@@ -10,8 +10,8 @@ from typing import Final
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.internal_topics import REPLICATION_SETTINGS, uncreatable_topics
 from ktui.adapters.cluster.model import INTERNAL_TOPIC, VERSIONS, ClusterSnapshot
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoResponseError
-from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
+from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 2.0
 RECHECK_S: Final = 600.0
@@ -59,7 +59,7 @@ class InternalTopicsPoller(Poller):
         self._checked = missing, up, count
         try:
             reasons = await self._fetch_reasons(missing, count) if missing else {}
-        except (ConnectFailed, NoResponseError):
+        except (ConnectError, NoResponseError):
             self._due_at = monotonic() + RECHECK_FAULT_S
             return
         except AdapterError:
@@ -75,5 +75,5 @@ class InternalTopicsPoller(Poller):
         broker = min(
             self.state.nearest_first(self.state.up), key=lambda broker_id: f"broker {broker_id}" in silent
         )
-        link = self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_S)
+        link = self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_TIMEOUT_S)
         return await uncreatable_topics(link, broker, count, missing)

@@ -28,7 +28,7 @@ class LogState(StrEnum):
 
 
 @method_aliases(put="set_state")
-class LogStanding:
+class LogCoverage:
     """The state of the metadata log, which its follower writes and the pollers read, both on the feed's event loop."""
 
     def __init__(self, *, is_wanted: bool = False, on_change: Callable[[], None] = lambda: None) -> None:

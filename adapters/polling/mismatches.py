@@ -7,11 +7,11 @@ import time
 from typing import Final
 
 from ktui.adapters.cluster.model import CLUSTER_MISMATCH
-from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
 RECHECK_PERIOD_S: Final = 5.0
-LEAST_WAIT_S: Final = 0.2
+MIN_WAIT_S: Final = 0.2
 """The shortest time that the first round waits for the other bootstrap addresses."""
 
 
@@ -37,12 +37,12 @@ class MismatchPoller(Poller):
         await self.state.is_oriented.wait()
         pool, reported = self.state.pool, self.state.fault_locations(self.what)
         due = [address for address in pool.mismatches(self.state.up) if str(address) in reported]
-        await asyncio.gather(*(pool.recheck(address, timeout_s=QUICK_S) for address in due))
+        await asyncio.gather(*(pool.recheck(address, timeout_s=QUICK_TIMEOUT_S) for address in due))
         if not self.first_round.is_set():
             # Commands wait for the first round. A silent address gets only as long as the first broker needed.
-            wait_s = max(LEAST_WAIT_S, time.monotonic() - started)
+            wait_s = max(MIN_WAIT_S, time.monotonic() - started)
             asyncio.get_running_loop().call_later(wait_s, self.first_round.set)
-            await pool.verify_addresses(timeout_s=QUICK_S)
+            await pool.verify_addresses(timeout_s=QUICK_TIMEOUT_S)
         self.report()
 
     def report(self) -> None:

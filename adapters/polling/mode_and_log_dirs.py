@@ -13,35 +13,35 @@ from typing import Final
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.response_times import timed
-from ktui.adapters.client.requests.api_versions import ApiVersions, api_versions, mode_of
+from ktui.adapters.client.requests.api_versions import ApiVersions, api_versions, detect_mode
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.reassignments import list_reassignments
 from ktui.adapters.cluster.events import ClusterIdentified, LogDirsObserved, MovingChanged, VersionsInferred
 from ktui.adapters.cluster.model import REASSIGNMENTS, VERSIONS, ClusterSnapshot, Mode
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConnectFailed, NoResponseError
-from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
-from ktui.adapters.polling.releases import metadata_version_text, release_of
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConnectError, NoResponseError
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+from ktui.adapters.polling.releases import infer_release, metadata_version_text
 from ktui.aliases import method_aliases
 
-MOVING_PERIOD_S: Final = 5.0
-KIND_PERIOD_S: Final = 30.0
+REASSIGNMENTS_PERIOD_S: Final = 5.0
+MODE_PERIOD_S: Final = 30.0
 SEARCH_PERIOD_S: Final = 1.0
 LOG_DIRS_PERIOD_S: Final = 30.0
 LOG_DIRS_BYTES_PER_S: Final = 10_000
-"""The target rate for log directory responses, as long as the interval stays within `LOG_DIRS_LATEST_S`."""
-LOG_DIRS_LATEST_S: Final = 120.0
-LOG_DIRS_S: Final = 10.0
-SILENT_AGAIN_S: Final = 5.0
+"""The target rate for log directory responses, as long as the interval stays within `MAX_LOG_DIRS_PERIOD_S`."""
+MAX_LOG_DIRS_PERIOD_S: Final = 120.0
+LOG_DIRS_TIMEOUT_S: Final = 10.0
+RETRY_INTERVAL_S: Final = 5.0
 LATE_S: Final = 0.5
 """The time after which a broker that has never responded is reported, instead of being assumed healthy."""
-AT_ONCE: Final = 8
+MAX_CONCURRENT_BROKERS: Final = 8
 """The number of brokers that are queried at the same time."""
 
 OnSizes = Callable[[int, Mapping[str, Mapping[int, int]], float], Awaitable[None]]
 """A callback that takes a broker ID, its replica sizes by topic and partition, and their `time.monotonic()`."""
 
 
-class MovesPoller(Poller):
+class ReassignmentsPoller(Poller):
     """A poller that queries the controller for the partitions being reassigned."""
 
     what = REASSIGNMENTS
@@ -52,7 +52,7 @@ class MovesPoller(Poller):
         self._snapshot = snapshot
 
     def period_s(self) -> float:
-        return MOVING_PERIOD_S
+        return REASSIGNMENTS_PERIOD_S
 
     @property
     def is_covered(self) -> bool:
@@ -87,7 +87,7 @@ class MovesPoller(Poller):
         await self.state.is_controller_told.wait()
         if self.state.controller_id is None:
             raise NoResponseError("no controller is available")
-        return self.state.pool.link(self.state.controller_id, Lane.FORWARD, timeout_s=QUICK_S)
+        return self.state.pool.link(self.state.controller_id, Lane.FORWARD, timeout_s=QUICK_TIMEOUT_S)
 
 
 @method_aliases(ask_each="poll_due_brokers", ask_one="poll_broker", whole_period_s="full_period_s")
@@ -97,7 +97,7 @@ class EachBrokerPoller(Poller):
     def __init__(self, state: PollState) -> None:
         super().__init__(state)
         self._silent: set[int] = set()
-        self._retry_interval_s = SILENT_AGAIN_S
+        self._retry_interval_s = RETRY_INTERVAL_S
         self._all_polled_at = -inf
         self._is_hurried = False
 
@@ -129,10 +129,10 @@ class EachBrokerPoller(Poller):
         )
         if due is up:
             self._all_polled_at, self._is_hurried = now, False
-        semaphore, before = asyncio.Semaphore(AT_ONCE), set(self._silent)
+        semaphore, before = asyncio.Semaphore(MAX_CONCURRENT_BROKERS), set(self._silent)
         await asyncio.gather(*(self._poll_and_record(broker, semaphore) for broker in due))
         self._silent.intersection_update(up)
-        self._retry_interval_s = 2 * self._retry_interval_s if self._silent == before else SILENT_AGAIN_S
+        self._retry_interval_s = 2 * self._retry_interval_s if self._silent == before else RETRY_INTERVAL_S
         self.state.clear_faults_except(self.what, [f"broker {broker}" for broker in up])
 
     async def _poll_and_record(self, broker: int, semaphore: asyncio.Semaphore) -> None:
@@ -144,7 +144,7 @@ class EachBrokerPoller(Poller):
             except AdapterError as error:
                 update = (
                     self._silent.add
-                    if isinstance(error, ConnectFailed | NoResponseError)
+                    if isinstance(error, ConnectError | NoResponseError)
                     else self._silent.discard
                 )
                 update(broker)
@@ -171,7 +171,7 @@ class ModePoller(EachBrokerPoller):
 
     def full_period_s(self) -> float:
         """Return the interval between polls of all brokers, which is short while the mode is unknown."""
-        return SEARCH_PERIOD_S if self.state.mode is Mode.UNKNOWN else KIND_PERIOD_S
+        return SEARCH_PERIOD_S if self.state.mode is Mode.UNKNOWN else MODE_PERIOD_S
 
     async def poll(self) -> None:
         """Fetch the API versions of the brokers that are due, and report the cluster's mode and their releases."""
@@ -211,8 +211,8 @@ class ModePoller(EachBrokerPoller):
     async def _fetch_versions(self, broker: int) -> ApiVersions:
         """Return a broker's API versions, and record whether it refused the connection."""
         try:
-            versions = await api_versions(self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_S))
-        except ConnectFailed as error:
+            versions = await api_versions(self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_TIMEOUT_S))
+        except ConnectError as error:
             update = self._refusing.add if error.is_refused else self._refusing.discard
             update(broker)
             raise
@@ -226,7 +226,7 @@ class ModePoller(EachBrokerPoller):
             versions = await self._fetch_versions(broker)
         finally:
             late_timer.cancel()
-        release = release_of(versions.ranges)
+        release = infer_release(versions.ranges)
         if release is not None:
             self._releases[broker] = release
         self._report_mode(versions, broker)
@@ -238,7 +238,7 @@ class ModePoller(EachBrokerPoller):
 
     def _report_mode(self, versions: ApiVersions, broker: int | None) -> None:
         """Update and report the cluster's mode and metadata version from one broker's API versions."""
-        mode = mode_of(versions)
+        mode = detect_mode(versions)
         if broker is not None:
             self._modes[broker] = mode
         modes = {*self._modes.values(), mode} - {Mode.UNKNOWN}
@@ -266,7 +266,7 @@ class LogDirsPoller(EachBrokerPoller):
     def full_period_s(self) -> float:
         """Return the interval between polls of all brokers, which grows with the size of their responses."""
         budget_s = sum(self._bytes.values()) / LOG_DIRS_BYTES_PER_S
-        return min(max(LOG_DIRS_PERIOD_S, budget_s), LOG_DIRS_LATEST_S)
+        return min(max(LOG_DIRS_PERIOD_S, budget_s), MAX_LOG_DIRS_PERIOD_S)
 
     async def poll(self) -> None:
         """Describe the log directories of the brokers that are due."""
@@ -280,7 +280,7 @@ class LogDirsPoller(EachBrokerPoller):
         try:
             with timed() as timing:
                 response = await describe_log_dirs(
-                    self.state.pool.link(broker, Lane.BULK, timeout_s=LOG_DIRS_S)
+                    self.state.pool.link(broker, Lane.BULK, timeout_s=LOG_DIRS_TIMEOUT_S)
                 )
         except AuthorizationError:
             self.state.may_see_disks = False

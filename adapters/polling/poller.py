@@ -19,23 +19,23 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp
 from ktui.adapters.cluster.model import Broker, BrokerState, Mode
-from ktui.adapters.cluster.source import Sink
+from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.errors import AdapterError, NoResponseError
-from ktui.adapters.polling.log_coverage import LogStanding
+from ktui.adapters.polling.log_coverage import LogCoverage
 from ktui.aliases import method_aliases
 
 log = logging.getLogger(__name__)
 
-POLLED: Final = frozenset({Lane.READ, Lane.WHOLE, Lane.FORWARD, Lane.BULK, Lane.OFFSETS})
+POLLED_LANES: Final = frozenset({Lane.READ, Lane.WHOLE, Lane.FORWARD, Lane.BULK, Lane.OFFSETS})
 """The lanes that polling uses."""
 
 BEAT_S: Final = 1.0
 """The tick to which polls are aligned, so that those due in the same second share a wake-up and a state update."""
 LATE_S: Final = 0.1
 """The tolerance for a poll that starts late on a busy event loop."""
-QUICK_S: Final = 2.0
+QUICK_TIMEOUT_S: Final = 2.0
 """The timeout for a request that a node serves from memory."""
-SAVED_S: Final = 5.0
+BURST_WINDOW_S: Final = 5.0
 """The number of seconds of unspent traffic budget that can accumulate."""
 
 
@@ -54,7 +54,7 @@ class PollState:
     pool: BrokerPool
     controllers: BrokerPool
     """The connections to controllers, which may need different credentials."""
-    sink: Sink
+    sink: EventSink
     mode: Mode = Mode.UNKNOWN
     is_oriented: asyncio.Event = field(default_factory=asyncio.Event)
     """Set once both the API versions of a broker and the broker list are known."""
@@ -79,17 +79,17 @@ class PollState:
     """The topic names in each broker's log directories, if those have been described."""
     may_see_disks: bool = True
     """Whether the principal may describe log directories, judging by the last attempt."""
-    log: LogStanding = field(default_factory=LogStanding)
+    log: LogCoverage = field(default_factory=LogCoverage)
     """The state of the metadata log, which is preferred over polling for the data that it holds."""
     follows_replacement: bool = False
     """Whether to switch to another cluster that has taken over the bootstrap address."""
-    allowance: Allowance | None = None
+    allowance: TrafficLimiter | None = None
     """The traffic limiter, or None if only the polling intervals limit traffic."""
     _open_faults: dict[tuple[str, str], tuple[str, bool]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         if self.target.traffic_bytes_per_s is not None:
-            self.allowance = Allowance(self.target.traffic_bytes_per_s)
+            self.allowance = TrafficLimiter(self.target.traffic_bytes_per_s)
 
     def traffic(self) -> Sequence[tuple[Lane, LaneTraffic]]:
         """Return the bytes exchanged so far with brokers and controllers, as (lane, traffic) pairs."""
@@ -104,7 +104,7 @@ class PollState:
             sum(
                 traffic.bytes_sent + traffic.bytes_received
                 for lane, traffic in self.traffic()
-                if lane in POLLED
+                if lane in POLLED_LANES
             )
         )
 
@@ -115,7 +115,7 @@ class PollState:
 
     def nearest_first(self, brokers: Collection[int]) -> list[int]:
         """Return the broker IDs with the broker of the current bootstrap connection first."""
-        address = self.pool.bootstrap_link(Lane.READ, timeout_s=QUICK_S).address
+        address = self.pool.bootstrap_link(Lane.READ, timeout_s=QUICK_TIMEOUT_S).address
         connected = [broker for broker in brokers if self.pool.address_of(broker) == address]
         return [*connected, *(broker for broker in brokers if broker not in connected)]
 
@@ -168,7 +168,7 @@ class PollState:
             if fault_name == what and where not in wheres:
                 self.clear_fault(what, where)
 
-    def any_broker(self, lane: Lane = Lane.READ, *, timeout_s: float = QUICK_S) -> Link:
+    def any_broker(self, lane: Lane = Lane.READ, *, timeout_s: float = QUICK_TIMEOUT_S) -> Link:
         """Return a link to any responsive broker. Until the first response, at least the user's timeout applies."""
         is_first = self.heard_at is None
         return self.pool.bootstrap_link(
@@ -242,7 +242,7 @@ class Poller(ABC):
             if not self.is_vital:
                 await asyncio.sleep(self.state.must_wait_s())
             await self._sleep_unless_hurried(
-                next_beat(started, self.period_s() * self.state.pace) - time.monotonic()
+                next_poll_time(started, self.period_s() * self.state.pace) - time.monotonic()
             )
 
     async def _sleep_unless_hurried(self, seconds: float) -> None:
@@ -254,7 +254,7 @@ class Poller(ABC):
             return
 
 
-def next_beat(started: float, period_s: float) -> float:
+def next_poll_time(started: float, period_s: float) -> float:
     """Return the time of the next poll, on the same clock as `started`.
 
     Periods of a second or more are aligned to a shared tick, so that polls run together. Longer periods are
@@ -268,20 +268,20 @@ def next_beat(started: float, period_s: float) -> float:
     return (due_at + LATE_S) // BEAT_S * BEAT_S
 
 
-class Allowance:
+class TrafficLimiter:
     """A token bucket that limits polling traffic to an average number of bytes per second, sent plus received."""
 
     def __init__(self, bytes_per_s: float, *, clock: Callable[[], float] = monotonic) -> None:
         self._bytes_per_s = bytes_per_s
         self._clock = clock
         self._updated_at = clock()
-        self._balance = bytes_per_s * SAVED_S
+        self._balance = bytes_per_s * BURST_WINDOW_S
         self._total_bytes = 0
 
     def wait_s(self, moved: int) -> float:
         """Return the seconds to pause before the next request, given the total bytes `moved` so far."""
         now = self._clock()
         earned = self._balance + (now - self._updated_at) * self._bytes_per_s
-        self._balance = min(earned, self._bytes_per_s * SAVED_S) - (moved - self._total_bytes)
+        self._balance = min(earned, self._bytes_per_s * BURST_WINDOW_S) - (moved - self._total_bytes)
         self._updated_at, self._total_bytes = now, moved
         return max(0.0, -self._balance / self._bytes_per_s)

@@ -16,7 +16,7 @@ _VOTE: Final = 52
 """The API key of Vote, which only controllers serve."""
 
 
-class Mark(NamedTuple):
+class ReleaseMarker(NamedTuple):
     """The first Kafka release that supports version `highest` of an API."""
 
     release: str
@@ -25,47 +25,47 @@ class Mark(NamedTuple):
 
 
 _BROKER_MARKS: Final = (
-    Mark("2.4", 0, 8),
-    Mark("2.5", 9, 7),
-    Mark("2.6", 32, 3),
-    Mark("2.7", 1, 12),
-    Mark("2.8", 3, 11),
-    Mark("3.0", 2, 7),
-    Mark("3.1", 3, 12),
-    Mark("3.2", 35, 3),
-    Mark("3.3", 35, 4),
-    Mark("3.5", 1, 15),
-    Mark("3.6", 24, 4),
-    Mark("3.7", 1, 16),
-    Mark("3.8", 0, 11),
-    Mark("3.9", 1, 17),
-    Mark("4.0", 3, 13),
-    Mark("4.1", 1, 18),
-    Mark("4.2", 2, 11),
-    Mark("4.3", 35, 5),
-    Mark("4.4", 18, 5),
+    ReleaseMarker("2.4", 0, 8),
+    ReleaseMarker("2.5", 9, 7),
+    ReleaseMarker("2.6", 32, 3),
+    ReleaseMarker("2.7", 1, 12),
+    ReleaseMarker("2.8", 3, 11),
+    ReleaseMarker("3.0", 2, 7),
+    ReleaseMarker("3.1", 3, 12),
+    ReleaseMarker("3.2", 35, 3),
+    ReleaseMarker("3.3", 35, 4),
+    ReleaseMarker("3.5", 1, 15),
+    ReleaseMarker("3.6", 24, 4),
+    ReleaseMarker("3.7", 1, 16),
+    ReleaseMarker("3.8", 0, 11),
+    ReleaseMarker("3.9", 1, 17),
+    ReleaseMarker("4.0", 3, 13),
+    ReleaseMarker("4.1", 1, 18),
+    ReleaseMarker("4.2", 2, 11),
+    ReleaseMarker("4.3", 35, 5),
+    ReleaseMarker("4.4", 18, 5),
 )
 _CONTROLLER_MARKS: Final = (
-    Mark("2.8", 1, 12),
-    Mark("3.0", 67, 0),
-    Mark("3.1", 1, 13),
-    Mark("3.2", 56, 1),
-    Mark("3.3", 56, 2),
-    Mark("3.4", 62, 1),
-    Mark("3.5", 1, 15),
-    Mark("3.6", 38, 3),
-    Mark("3.7", 1, 16),
-    Mark("3.9", 1, 17),
-    Mark("4.0", 57, 2),
-    Mark("4.1", 1, 18),
-    Mark("4.2", 80, 1),
-    Mark("4.3", 63, 2),
-    Mark("4.4", 18, 5),
+    ReleaseMarker("2.8", 1, 12),
+    ReleaseMarker("3.0", 67, 0),
+    ReleaseMarker("3.1", 1, 13),
+    ReleaseMarker("3.2", 56, 1),
+    ReleaseMarker("3.3", 56, 2),
+    ReleaseMarker("3.4", 62, 1),
+    ReleaseMarker("3.5", 1, 15),
+    ReleaseMarker("3.6", 38, 3),
+    ReleaseMarker("3.7", 1, 16),
+    ReleaseMarker("3.9", 1, 17),
+    ReleaseMarker("4.0", 57, 2),
+    ReleaseMarker("4.1", 1, 18),
+    ReleaseMarker("4.2", 80, 1),
+    ReleaseMarker("4.3", 63, 2),
+    ReleaseMarker("4.4", 18, 5),
 )
 _UNMARKED: Final[Mapping[str, str]] = {"3.3": "3.3-3.4"}
 """The releases whose KRaft brokers report identical API versions."""
 _UNMARKED_CONTROLLERS: Final[Mapping[str, str]] = {"3.7": "3.7-3.8"}
-_ZOOKEEPER_3_4: Final = Mark("3.4", ApiKey.LEADER_AND_ISR, 7)
+_ZOOKEEPER_3_4: Final = ReleaseMarker("3.4", ApiKey.LEADER_AND_ISR, 7)
 _NEWEST: Final[Mapping[int, int]] = {
     0: 13,
     1: 18,
@@ -83,7 +83,7 @@ _NEWEST: Final[Mapping[int, int]] = {
 _NEWEST_KEY: Final = 94
 
 
-def release_of(ranges: Mapping[int, VersionRange]) -> str | None:
+def infer_release(ranges: Mapping[int, VersionRange]) -> str | None:
     """Return the Kafka release that matches the API version ranges, or None if there are no ranges.
 
     The result looks like "4.4", "before 2.4" or "newer than 4.4", or "3.3-3.4" if two releases are
@@ -105,12 +105,14 @@ def release_of(ranges: Mapping[int, VersionRange]) -> str | None:
     return _UNMARKED.get(release, release)
 
 
-def _newest_matching_release(marks: Sequence[Mark], ranges: Mapping[int, VersionRange]) -> str | None:
+def _newest_matching_release(
+    marks: Sequence[ReleaseMarker], ranges: Mapping[int, VersionRange]
+) -> str | None:
     """Return the newest release whose marker the API versions satisfy, or None if they satisfy none."""
     return next((mark.release for mark in reversed(marks) if _satisfies_marker(mark, ranges)), None)
 
 
-def _satisfies_marker(mark: Mark, ranges: Mapping[int, VersionRange]) -> bool:
+def _satisfies_marker(mark: ReleaseMarker, ranges: Mapping[int, VersionRange]) -> bool:
     """Return whether the node supports at least the API version that the marker requires."""
     offered = ranges.get(mark.api_key)
     return offered is not None and offered.highest >= mark.highest

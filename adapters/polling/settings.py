@@ -21,16 +21,16 @@ from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.cluster.events import SettingsChanged
-from ktui.adapters.cluster.min_isr import any_strict
+from ktui.adapters.cluster.min_isr import any_strict_min_isr
 from ktui.adapters.cluster.model import MIN_ISR, NOT_REPORTED, Mode
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError, RequestWithheld
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError, RequestWithheldError
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.aliases import method_aliases
 
 PERIOD_S: Final = 1.0
-AGAIN_S: Final = 600.0
-SOON_AGAIN_S: Final = 15.0
-SOON_AGAIN_MOST: Final = 500
+REFRESH_INTERVAL_S: Final = 600.0
+PRIORITY_REFRESH_INTERVAL_S: Final = 15.0
+MAX_PRIORITY_TOPICS: Final = 500
 BATCH: Final = 1000
 """The number of topics per request. A response is decoded in one step, which must not block the loop for long."""
 BRIEF_BATCH: Final = 10_000
@@ -39,9 +39,9 @@ ZOOKEEPER_BATCH: Final = 500
 """A ZooKeeper-mode broker reads each topic from ZooKeeper. Other processes, and our own exit, wait for the response."""
 BRIEF_LANES: Final = (Lane.BULK, Lane.WHOLE)
 """The two lanes for such requests, because a broker handles one request per connection at a time."""
-AT_ONCE: Final = 3
+MAX_IN_FLIGHT: Final = 3
 """The limit of concurrent requests. The broker starts on the next one while ktui decodes a response."""
-ANSWER_S: Final = 10.0
+RESPONSE_TIMEOUT_S: Final = 10.0
 _NOT_REPORTED: Final = RequestError(0, "NOT_REPORTED", NOT_REPORTED)
 
 
@@ -60,7 +60,7 @@ class SettingsPoller(Poller):
         """
         super().__init__(state)
         self._is_thorough = is_thorough
-        self._request_slots = asyncio.Semaphore(AT_ONCE)
+        self._request_slots = asyncio.Semaphore(MAX_IN_FLIGHT)
         self._due: dict[str, None] = {}
         self._known: dict[str, None] = {}
         self._skipped: dict[str, None] = {}
@@ -124,7 +124,7 @@ class SettingsPoller(Poller):
 
         Old brokers can reject writes even when every replica is in sync (see `min_isr.py`).
         """
-        if not self._is_strict and any_strict(releases):
+        if not self._is_strict and any_strict_min_isr(releases):
             self._is_strict = True
             self._enqueue(self._skipped.keys() - self._known.keys())
             self._skipped.clear()
@@ -197,7 +197,7 @@ class SettingsPoller(Poller):
                 return
             try:
                 settings, errors = await fetch_topic_settings(self._link(lane), names, self._config_keys)
-            except RequestWithheld:
+            except RequestWithheldError:
                 self._is_withheld = True
                 raise
         requested = self._in_flight.intersection(names)
@@ -217,7 +217,7 @@ class SettingsPoller(Poller):
 
     def _link(self, lane: Lane) -> Link:
         """Return a link to any broker on the given lane."""
-        return self.state.any_broker(lane, timeout_s=ANSWER_S)
+        return self.state.any_broker(lane, timeout_s=RESPONSE_TIMEOUT_S)
 
     @property
     def _config_keys(self) -> tuple[str, ...]:
@@ -229,15 +229,15 @@ class SettingsPoller(Poller):
         self._due.update(self._unknown_to_broker)
         self._unknown_to_broker.clear()
         now = time.monotonic()
-        if now - self._all_refreshed_at > AGAIN_S:
+        if now - self._all_refreshed_at > REFRESH_INTERVAL_S:
             self.refresh_all()
-        if now - self._priority_refreshed_at > SOON_AGAIN_S:
+        if now - self._priority_refreshed_at > PRIORITY_REFRESH_INTERVAL_S:
             self._priority_refreshed_at = now
             self._due.update(dict.fromkeys(name for name in self._priority_topics() if name in self._known))
 
     def _priority_topics(self) -> Iterable[str]:
         """Return the topics to refresh more often: the visible ones and a limited number of unhealthy ones."""
-        return chain(self.state.watched, islice(self._urgent, SOON_AGAIN_MOST))
+        return chain(self.state.watched, islice(self._urgent, MAX_PRIORITY_TOPICS))
 
     def _next_topics(self) -> list[str]:
         """Return the due topics to fetch in this poll, with visible and unhealthy topics first.
@@ -248,7 +248,7 @@ class SettingsPoller(Poller):
         if not self._is_thorough:
             return sorted(self._due)
         priority = (name for name in chain(self.state.watched, self._urgent) if name in self._due)
-        return list(islice(dict.fromkeys(chain(priority, self._due)), AT_ONCE * BATCH))
+        return list(islice(dict.fromkeys(chain(priority, self._due)), MAX_IN_FLIGHT * BATCH))
 
     def _report_topic_errors(self) -> None:
         """Set or clear the fault for topics whose configs could not be read."""

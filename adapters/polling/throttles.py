@@ -12,21 +12,21 @@ from typing import Final
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.config_values import ConfigSource
-from ktui.adapters.client.requests.topic_configs import BATCH, describe_topic_configs
+from ktui.adapters.client.requests.topic_configs import TOPICS_PER_REQUEST, describe_topic_configs
 from ktui.adapters.cluster.model import THROTTLE
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoResponseError, RequestError
+from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError, RequestError
 from ktui.adapters.polling.poller import Poller, PollState
 
 PERIOD_S: Final = 60.0
-SOON_AGAIN_S: Final = 5.0
-RATES: Final = {
+RETRY_INTERVAL_S: Final = 5.0
+THROTTLE_CONFIGS: Final = {
     f"{side}.replication.throttled.rate": f"{side}.replication.throttled.replicas"
     for side in ("leader", "follower")
 }
 """The topic config that lists the throttled replicas, by the broker config that sets their rate."""
-ANSWER_S: Final = 10.0
+RESPONSE_TIMEOUT_S: Final = 10.0
 """The request timeout. A concurrent request for log directories can occupy a busy broker for seconds."""
-LEFT: Final = (
+LEFTOVER_THROTTLE_MESSAGE: Final = (
     "a replication throttle is set although no reassignment is in progress, so recovering replicas will "
     "catch up slowly. Remove the throttle with ktui partition reassignments --clear-throttle"
 )
@@ -53,7 +53,7 @@ class ThrottlesPoller(Poller):
         self._names = names
         self._silent: list[str] = []
         """The brokers that did not respond. They keep their last result until they do."""
-        self._retry_interval_s = SOON_AGAIN_S
+        self._retry_interval_s = RETRY_INTERVAL_S
 
     def period_s(self) -> float:
         return min(self._retry_interval_s, PERIOD_S) if self._silent else PERIOD_S
@@ -69,7 +69,7 @@ class ThrottlesPoller(Poller):
         before = self._silent
         self._silent = [f"broker {broker}" for broker, keys in keys_by_broker.items() if keys is None]
         # Back off, because an unreachable broker may stay unreachable, and each retry queries all brokers.
-        self._retry_interval_s = 2 * self._retry_interval_s if self._silent == before else SOON_AGAIN_S
+        self._retry_interval_s = 2 * self._retry_interval_s if self._silent == before else RETRY_INTERVAL_S
         config_keys = sorted(frozenset().union(*filter(None, keys_by_broker.values())))
         in_use = (
             await self._find_keys_in_use(config_keys)
@@ -80,31 +80,33 @@ class ThrottlesPoller(Poller):
             f"broker {broker}" for broker, keys in keys_by_broker.items() if in_use.intersection(keys or ())
         ]
         for location in leftover:
-            self.state.set_fault(THROTTLE, location, LEFT)
+            self.state.set_fault(THROTTLE, location, LEFTOVER_THROTTLE_MESSAGE)
         self.state.clear_faults_except(THROTTLE, [*leftover, *self._silent])
 
     async def _fetch_throttled_replica_keys(self, broker: int) -> frozenset[str] | None:
         """Return the `*.throttled.replicas` config names for which a broker has a rate, or None if it does not
         respond.
         """
-        link = self.state.pool.link(broker, Lane.BULK, timeout_s=ANSWER_S)
+        link = self.state.pool.link(broker, Lane.BULK, timeout_s=RESPONSE_TIMEOUT_S)
         try:
-            response = await describe_broker_configs(link, broker, keys=tuple(RATES))
-        except (ConnectFailed, NoResponseError):
+            response = await describe_broker_configs(link, broker, keys=tuple(THROTTLE_CONFIGS))
+        except (ConnectError, NoResponseError):
             return None
         except AdapterError:
             return frozenset()
         return frozenset(
             replicas
-            for rate, replicas in RATES.items()
+            for rate, replicas in THROTTLE_CONFIGS.items()
             if rate in response and response[rate].source is ConfigSource.BROKER
         )
 
     async def _find_keys_in_use(self, config_keys: Sequence[str]) -> frozenset[str]:
         """Return the config keys that are set on some topic, stopping at the first batch of topics that sets any."""
-        names, link = sorted(self._names()), self.state.any_broker(Lane.BULK, timeout_s=ANSWER_S)
-        for start in range(0, len(names), BATCH):
-            response = await describe_topic_configs(link, names[start : start + BATCH], config_keys)
+        names, link = sorted(self._names()), self.state.any_broker(Lane.BULK, timeout_s=RESPONSE_TIMEOUT_S)
+        for start in range(0, len(names), TOPICS_PER_REQUEST):
+            response = await describe_topic_configs(
+                link, names[start : start + TOPICS_PER_REQUEST], config_keys
+            )
             values = [configs for configs in response.values() if not isinstance(configs, RequestError)]
             if found := frozenset(key for configs in values for key, value in configs.items() if value.value):
                 return found

@@ -14,9 +14,9 @@ from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValu
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.client.requests.topic_partitions import describe_topic_partitions
 from ktui.adapters.client.types import OffsetRange, TopicPartition
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, NotSupported
+from ktui.adapters.common.errors import AdapterError, NotSupportedError
 from ktui.frozen import frozen
 
 
@@ -32,7 +32,7 @@ class TopicDetails:
     """The eligible leader replicas by partition index, or None if the cluster does not report them."""
     configs: tuple[ConfigValue, ...] | None = None
     """The topic's configs, sorted by name."""
-    faults: tuple[Fault, ...] = ()
+    faults: tuple[ReadFailure, ...] = ()
 
     @property
     def overrides(self) -> tuple[ConfigValue, ...]:
@@ -54,15 +54,15 @@ async def fetch_topic_details(pool: LinkPool, topic: Topic, *, timeout_s: float)
     return TopicDetails(
         {index: offsets.first for (_, index), offsets in ranges.items()},
         {index: offsets.end for (_, index), offsets in ranges.items()},
-        None if isinstance(eligible, Fault) else eligible,
-        None if isinstance(configs, Fault) else configs,
-        (*faults, *(result for result in (eligible, configs) if isinstance(result, Fault))),
+        None if isinstance(eligible, ReadFailure) else eligible,
+        None if isinstance(configs, ReadFailure) else configs,
+        (*faults, *(result for result in (eligible, configs) if isinstance(result, ReadFailure))),
     )
 
 
 async def _fetch_offsets(
     client: KafkaClient, topic: Topic
-) -> tuple[dict[TopicPartition, OffsetRange], list[Fault]]:
+) -> tuple[dict[TopicPartition, OffsetRange], list[ReadFailure]]:
     """Return the offsets of the partitions that have a leader, and one fault for each leader that failed."""
     leaders = LeaderMap([topic])
     results = await client.offset_ranges(leaders.online(topic.name), leaders)
@@ -75,20 +75,20 @@ async def _fetch_offsets(
 
 async def _fetch_eligible_leaders(
     client: KafkaClient, name: str
-) -> Mapping[int, tuple[int, ...]] | Fault | None:
+) -> Mapping[int, tuple[int, ...]] | ReadFailure | None:
     """Return a topic's eligible leader replicas by partition, a fault on error, or None if they are unsupported."""
     try:
         response = await client.on_any_broker(
             ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda link: describe_topic_partitions(link, name)
         )
-    except NotSupported:
+    except NotSupportedError:
         return None
     except AdapterError as error:
         return _fault_from_error("eligible leaders", name, error)
     return {row.index: tuple(row.eligible) for row in response.partitions if row.eligible is not None}
 
 
-async def _fetch_configs(client: KafkaClient, name: str) -> tuple[ConfigValue, ...] | Fault:
+async def _fetch_configs(client: KafkaClient, name: str) -> tuple[ConfigValue, ...] | ReadFailure:
     """Return all configs of a topic sorted by name, or a fault on error."""
     try:
         response = await client.on_any_broker(
@@ -99,6 +99,6 @@ async def _fetch_configs(client: KafkaClient, name: str) -> tuple[ConfigValue, .
     return tuple(response[key] for key in sorted(response))
 
 
-def _fault_from_error(fault_name: str, location: str, error: AdapterError) -> Fault:
+def _fault_from_error(fault_name: str, location: str, error: AdapterError) -> ReadFailure:
     """Return a fault for an error, stamped with the current time."""
-    return Fault(fault_name, location, str(error), time.time())
+    return ReadFailure(fault_name, location, str(error), time.time())

@@ -18,10 +18,10 @@ from ktui.adapters.client.leaders import LeaderMap, leader_text
 from ktui.adapters.client.requests.describe_producers import ActiveProducer, describe_producers
 from ktui.adapters.client.requests.transactions import Transaction
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, NotSupported, RequestError
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
 from ktui.adapters.transactions.diagnosis import Diagnosis, PartitionProducer, diagnose
 from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionStatus, TransactionVerdict
 from ktui.frozen import frozen
@@ -80,7 +80,7 @@ class TopicProducers:
     """The producers of a topic, and any faults. Those with an open transaction come first, then the latest writers."""
 
     producers: tuple[TopicProducer, ...] = ()
-    faults: tuple[Fault, ...] = field(default=())
+    faults: tuple[ReadFailure, ...] = field(default=())
 
 
 async def fetch_topic_producers(
@@ -111,17 +111,19 @@ async def fetch_topic_producers(
     )
     # Brokers before 3.0 never report transactional IDs; the verdicts say so where it matters.
     failed = {
-        broker: error for broker, error in diagnosis.errors.items() if not isinstance(error, NotSupported)
+        broker: error
+        for broker, error in diagnosis.errors.items()
+        if not isinstance(error, NotSupportedError)
     }
     faults = (
-        Fault(fault_name, leader_text(topic.name, broker), str(error), time.time())
+        ReadFailure(fault_name, leader_text(topic.name, broker), str(error), time.time())
         for fault_name, by_broker in (("producers", errors), ("transactional IDs", failed))
         for broker, error in by_broker.items()
     )
     reasons = dict.fromkeys(
         verdict.reason for verdict in diagnosis.verdicts.values() if verdict.reason is not None
     )
-    unknown = (Fault("transaction status", topic.name, reason, time.time()) for reason in reasons)
+    unknown = (ReadFailure("transaction status", topic.name, reason, time.time()) for reason in reasons)
     return TopicProducers(tuple(listed), (*unknown, *faults))
 
 
@@ -145,8 +147,8 @@ async def _describe_partition_producers(
     """Return each partition's producers with the link to its leader, which the diagnosis queries again."""
     try:
         response = await describe_producers(link, partitions)
-    except NotSupported:
-        raise NotSupported("Listing a topic's producers requires Kafka 2.8 or later.") from None
+    except NotSupportedError:
+        raise NotSupportedError("Listing a topic's producers requires Kafka 2.8 or later.") from None
     return {
         key: result if isinstance(result, RequestError) else (link, result)
         for key, result in response.items()

@@ -10,23 +10,23 @@ from functools import lru_cache
 from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.protocol.error_codes import sentence_of
+from ktui.adapters.client.protocol.error_codes import describe_error_code
 from ktui.adapters.client.requests.metadata.decoder import (
     MetadataDecoder,
     WholeMetadata,
-    in_steps,
-    topics_part,
+    run_steps,
+    strip_metadata_header,
 )
 from ktui.adapters.client.requests.metadata.missing import MissingNames
 from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
-from ktui.adapters.cluster.events import Standing, TopicsReplaced, TopicState
-from ktui.adapters.cluster.model import HIDDEN, NONE_TOLD
+from ktui.adapters.cluster.events import HealthHint, TopicsReplaced, TopicState
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_TOPICS_RETURNED
 from ktui.adapters.cluster.partitions import NO_LEADER, Column, column, raw_column
-from ktui.adapters.cluster.replica_sets import replicas_of
-from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupported
-from ktui.adapters.polling.head_start import FIRST_WHOLE_S
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
+from ktui.adapters.polling.head_start import FIRST_METADATA_TIMEOUT_S
 from ktui.adapters.polling.hidden_topics import HiddenTopics
-from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
 BYTES_PER_S: Final = 1_000_000
@@ -36,15 +36,15 @@ GENTLE_S: Final = 5.0
 """The longest interval for which the lower budget, `GENTLE_BYTES_PER_S`, applies."""
 HURRIED_BYTES_PER_S: Final = 4_000_000
 """The traffic budget just after the brokers or the controller changed."""
-SLOWER: Final = 4
+TIMEOUT_FACTOR: Final = 4
 """How many times longer than the previous one a full response may take before another broker is tried."""
-VISIBLE_MOST: Final = 200
-SOME: Final = "some topics"
+MAX_VISIBLE_TOPICS: Final = 200
+SOME_TOPICS: Final = "some topics"
 """The name of the fault for topics that a broker returns with an error."""
-NOTED_AT_ONCE: Final = 5_000
+UPDATE_BATCH_SIZE: Final = 5_000
 """The number of new or changed topics that are processed before yielding to the event loop."""
 ABSENT: Final = 3
-PASSING: Final = (3, 5)
+TRANSIENT_ERROR_CODES: Final = (3, 5)
 """The error codes of a topic that is being created or deleted."""
 _NO_LEADER: Final = array("i", (NO_LEADER,)).tobytes()
 
@@ -111,9 +111,9 @@ class TopicsPoller(Poller):
     def on_covered(self) -> None:
         """Clear all topic faults, because the metadata log provides the topics."""
         super().on_covered()
-        self.state.clear_fault(*NONE_TOLD)
-        self.state.clear_fault(*HIDDEN)
-        self.state.clear_fault(SOME, self.where)
+        self.state.clear_fault(*NO_TOPICS_RETURNED)
+        self.state.clear_fault(*HIDDEN_TOPICS)
+        self.state.clear_fault(SOME_TOPICS, self.where)
 
     def forget(self) -> None:
         """Discard the cached metadata, so that the next response reports every topic.
@@ -139,7 +139,7 @@ class TopicsPoller(Poller):
         if self.is_covered:
             return
         self.bytes, decoder = len(raw.data), self.decoder
-        metadata = await in_steps(decoder.decode_all(raw, self._on_part))
+        metadata = await run_steps(decoder.decode_all(raw, self._on_part))
         if decoder is not self.decoder:
             return
         missing = await self._classify_missing(metadata)
@@ -149,8 +149,8 @@ class TopicsPoller(Poller):
         self.news += bool(metadata.changed or removed)
         seen_again = _names_among(self.hidden.names, metadata.changed)
         self.hidden.names -= seen_again
-        for start in range(0, len(metadata.changed) or len(removed), NOTED_AT_ONCE):
-            self._track_changes(metadata.changed[start : start + NOTED_AT_ONCE], () if start else removed)
+        for start in range(0, len(metadata.changed) or len(removed), UPDATE_BATCH_SIZE):
+            self._track_changes(metadata.changed[start : start + UPDATE_BATCH_SIZE], () if start else removed)
             await asyncio.sleep(0)
             if decoder is not self.decoder:
                 return
@@ -175,7 +175,7 @@ class TopicsPoller(Poller):
             return MissingNames()
         try:
             missing = await self.hidden.classify(self._missing)
-        except NotSupported:  # Before Kafka 0.11, a request by name may create the topic.
+        except NotSupportedError:  # Before Kafka 0.11, a request by name may create the topic.
             missing = MissingNames(list(self._missing))
         except AdapterError:
             return MissingNames()
@@ -206,12 +206,16 @@ class TopicsPoller(Poller):
 
     def _request_timeout_s(self) -> float:
         """Return the timeout for a full Metadata request, based on the duration of the last one."""
-        return FIRST_WHOLE_S if self._took_s is None else QUICK_S + SLOWER * self._took_s
+        return (
+            FIRST_METADATA_TIMEOUT_S
+            if self._took_s is None
+            else QUICK_TIMEOUT_S + TIMEOUT_FACTOR * self._took_s
+        )
 
     def on_failure(self, error: AdapterError) -> None:
         """Report a failed poll, and lengthen the timeout if there was no response."""
         if isinstance(error, NoResponseError) and self._took_s is not None:
-            self._took_s = min(2 * self._took_s + QUICK_S, FIRST_WHOLE_S)
+            self._took_s = min(2 * self._took_s + QUICK_TIMEOUT_S, FIRST_METADATA_TIMEOUT_S)
         super().on_failure(error)
 
     def _update_short_isr_topics(self, changed: Collection[TopicState], removed: Collection[str]) -> None:
@@ -223,13 +227,13 @@ class TopicsPoller(Poller):
 
     def _report_topic_errors(self, codes: Mapping[str, int]) -> None:
         """Set or clear the fault for per-topic errors, ignoring the transient errors of topic creation and deletion."""
-        persistent = {name: code for name, code in codes.items() if code not in PASSING}
+        persistent = {name: code for name, code in codes.items() if code not in TRANSIENT_ERROR_CODES}
         if persistent:
             name, code = next(iter(persistent.items()))
             more = f" and {len(persistent) - 1} more" if len(persistent) > 1 else ""
-            self.state.set_fault(SOME, self.where, f"{name}{more}: {sentence_of(code)}")
+            self.state.set_fault(SOME_TOPICS, self.where, f"{name}{more}: {describe_error_code(code)}")
         else:
-            self.state.clear_fault(SOME, self.where)
+            self.state.clear_fault(SOME_TOPICS, self.where)
 
 
 def _names_among(names: set[str], states: Iterable[TopicState]) -> set[str]:
@@ -240,7 +244,7 @@ def _names_among(names: set[str], states: Iterable[TopicState]) -> set[str]:
 def _has_short_isr_or_no_leader(state: TopicState) -> bool:
     """Return whether any partition of the topic has an incomplete ISR or no leader."""
     if state.standing is not None:
-        return state.standing is Standing.SHORT
+        return state.standing is HealthHint.SHORT
     table = state.table
     if _NO_LEADER in raw_column(table, Column.LEADER):
         return True
@@ -252,7 +256,7 @@ def _has_short_isr_or_no_leader(state: TopicState) -> bool:
 @lru_cache(maxsize=65536)
 def _is_isr_short(isr: int, replicas: int) -> bool:
     """Return whether the ISR has fewer brokers than the replica set. Both arguments are replica set IDs."""
-    return len(replicas_of(isr)) < len(replicas_of(replicas))
+    return len(lookup_replicas(isr)) < len(lookup_replicas(replicas))
 
 
 class VisibleTopicsPoller(Poller):
@@ -288,17 +292,17 @@ class VisibleTopicsPoller(Poller):
 
     async def poll(self) -> None:
         """Fetch the metadata of the visible topics, and report it if it changed."""
-        names = sorted(self.state.watched)[:VISIBLE_MOST]
+        names = sorted(self.state.watched)[:MAX_VISIBLE_TOPICS]
         self._all_topics.decoder.invalidate(self._corrected.difference(names))
         self._corrected.intersection_update(names)
         if not names or not self._all_topics.is_paced or not self._all_topics.first_round.is_set():
             return
         raw = await fetch_metadata(self.state.any_broker(Lane.READ), names)
-        current = (names, topics_part(raw), self._all_topics.news)
+        current = (names, strip_metadata_header(raw), self._all_topics.news)
         if current == self._last_poll:
             self.state.emit()
             return
-        metadata = await in_steps(self._decoder.decode_named(raw))
+        metadata = await run_steps(self._decoder.decode_named(raw))
         if self.is_covered:
             return
         self._last_poll = current

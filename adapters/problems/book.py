@@ -8,20 +8,20 @@ from functools import cached_property
 from math import inf
 from typing import Final
 
-from ktui.adapters.problems.model import Kind, Problem, Severity
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _SEVERITY_RANK: Final = {severity: rank for rank, severity in enumerate(Severity)}
-_KIND_RANK: Final = {kind: rank for rank, kind in enumerate(Kind)}
+_KIND_RANK: Final = {kind: rank for rank, kind in enumerate(ProblemKind)}
 
 
-NEWEST: Final = "the newest changes"
+LATEST_CHANGES: Final = "the newest changes"
 """The `not_known` entry that is added while an internal error prevents checking for problems."""
 
 
 @method_aliases(is_well="is_healthy", wrong="counted_problems")
-class ProblemsView:
+class ProblemsSnapshot:
     """All current problems, worst first, each followed by the problems that it explains. Compared by identity."""
 
     def __init__(self, problems: tuple[Problem, ...] = (), not_known: tuple[str, ...] = ()) -> None:
@@ -34,9 +34,13 @@ class ProblemsView:
         """Return the problems that count: those that are not notes, snoozed or explained by another problem."""
         return tuple(problem for problem in self.problems if problem.counts)
 
-    def outdated(self) -> ProblemsView:
+    def outdated(self) -> ProblemsSnapshot:
         """Return the same problems, marked as out of date after a failed check."""
-        return self if NEWEST in self.not_known else ProblemsView(self.problems, (*self.not_known, NEWEST))
+        return (
+            self
+            if LATEST_CHANGES in self.not_known
+            else ProblemsSnapshot(self.problems, (*self.not_known, LATEST_CHANGES))
+        )
 
     @property
     def worst(self) -> Problem | None:
@@ -66,12 +70,12 @@ class ProblemsView:
         )
         return min((since for since in start_times if since is not None), default=None)
 
-    def of(self, *kinds: Kind) -> list[Problem]:
+    def of(self, *kinds: ProblemKind) -> list[Problem]:
         """Return the problems of these kinds, including explained ones but not notes or snoozed problems."""
         return [problem for problem in self.problems if problem.kind in kinds and problem.affects_health]
 
 
-NOT_LOOKED: Final = ProblemsView(not_known=("everything",))
+NOT_CHECKED: Final = ProblemsSnapshot(not_known=("everything",))
 """The initial value, before any check has run."""
 
 
@@ -83,16 +87,16 @@ class _StartTime:
     is_at_least: bool
 
 
-class ProblemBook:
+class ProblemTracker:
     """A tracker that remembers when each problem began, for as long as the problem lasts."""
 
     def __init__(self) -> None:
-        self.view = NOT_LOOKED
+        self.view = NOT_CHECKED
         self._seen: dict[str, _StartTime] = {}
         self._found: list[Problem] | None = None
         self._updated_at = -inf
 
-    def take(self, found: Iterable[Problem], not_known: Sequence[str], now: float) -> ProblemsView:
+    def take(self, found: Iterable[Problem], not_known: Sequence[str], now: float) -> ProblemsSnapshot:
         """Return the detected problems with their start times and causes, sorted by severity.
 
         The previous object is returned if nothing has changed.
@@ -106,9 +110,9 @@ class ProblemBook:
             for problem in {problem.key: problem for problem in found}.values()
         ]
         self._seen = {problem.key: _StartTime(problem.since or now, problem.is_at_least) for problem in dated}
-        problems, unknown = _sort_problems(explained(dated)), tuple(not_known)
+        problems, unknown = _sort_problems(link_causes(dated)), tuple(not_known)
         if (problems, unknown) != (self.view.problems, self.view.not_known):
-            self.view = ProblemsView(problems, unknown)
+            self.view = ProblemsSnapshot(problems, unknown)
         return self.view
 
     def _with_start_time(self, problem: Problem, now: float) -> Problem:
@@ -122,7 +126,7 @@ class ProblemBook:
         return replace(problem, since=since, is_at_least=seen.is_at_least)
 
 
-def explained(problems: Sequence[Problem]) -> list[Problem]:
+def link_causes(problems: Sequence[Problem]) -> list[Problem]:
     """Return the problems with `explained_by` set, and each root cause raised to the severity of its worst effect."""
     by_key = {problem.key: problem for problem in problems}
     causes: dict[str, str] = {}

@@ -6,17 +6,19 @@ from collections.abc import Iterable
 from fnmatch import fnmatchcase
 from typing import Final
 
-from ktui.adapters.problems.model import Kind, Problem
+from ktui.adapters.problems.model import Problem, ProblemKind
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-LATE: Final = frozenset({Kind.GROUP_STUCK, Kind.GROUP_BEHIND, Kind.OPEN_TRANSACTION})
+LAG_KINDS: Final = frozenset(
+    {ProblemKind.GROUP_STUCK, ProblemKind.GROUP_BEHIND, ProblemKind.OPEN_TRANSACTION}
+)
 """The problem kinds to which a group's lag allowance applies. Lost records are always reported at once."""
 
 
 @method_aliases(chooses_among="ignores_selectively", left="filter_problems")
 @frozen
-class OwnLimits:
+class ProblemLimits:
     """The user's lag allowances for groups and ignored problems, as patterns with `*` and `?`.
 
     If several patterns match a group, the first one applies.
@@ -43,7 +45,7 @@ class OwnLimits:
         """Return whether an ignore pattern matches this problem key."""
         return any(fnmatchcase(key, pattern) for pattern in self.ignore)
 
-    def ignores_selectively(self, *kinds: Kind) -> bool:
+    def ignores_selectively(self, *kinds: ProblemKind) -> bool:
         """Return whether only some problems of these kinds are ignored.
 
         If so, each problem must be checked before it is counted in a combined row.
@@ -59,7 +61,7 @@ class OwnLimits:
         lagged longer.
         """
         name = problem.about.group
-        if name is None or problem.since is None or problem.kind not in LATE:
+        if name is None or problem.since is None or problem.kind not in LAG_KINDS:
             return False
         allowances = (seconds for pattern, seconds in self.groups if fnmatchcase(name, pattern))
         lag_s = now - problem.since
@@ -69,4 +71,4 @@ class OwnLimits:
         return lag_s < next(allowances, 0.0)
 
 
-NO_LIMITS: Final = OwnLimits()
+NO_LIMITS: Final = ProblemLimits()

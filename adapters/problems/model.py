@@ -20,7 +20,7 @@ class Severity(StrEnum):
     """The problem is informational and does not mark anything as unhealthy."""
 
 
-class Kind(StrEnum):
+class ProblemKind(StrEnum):
     """The kind of a problem. Equally severe problems are listed in this order."""
 
     CLUSTER_UNREACHABLE = "cluster-unreachable"
@@ -54,7 +54,7 @@ class Kind(StrEnum):
 
 
 @frozen
-class About:
+class ProblemSubject:
     """The resource that a problem concerns, for navigation. If all fields are empty, it is the whole cluster."""
 
     broker: int | None = None
@@ -79,7 +79,7 @@ class About:
 
 
 @frozen
-class Effect:
+class ProblemImpact:
     """The impact of a problem, in numbers. None or 0 means that there is no such impact or that it is unknown."""
 
     offline: int = 0
@@ -124,10 +124,10 @@ class Effect:
         return self.offline + self.refuse_writes + short
 
 
-NO_EFFECT = Effect()
+NO_EFFECT = ProblemImpact()
 
 
-class Act(StrEnum):
+class SuggestedAction(StrEnum):
     """The suggested next step for a problem. Steps that ktui can perform are named after its commands."""
 
     START = "start"
@@ -162,13 +162,13 @@ class Act(StrEnum):
 class Problem:
     """One detected problem, with its subject, severity and impact. The same object is reused until it changes."""
 
-    kind: Kind
-    about: About
+    kind: ProblemKind
+    about: ProblemSubject
     severity: Severity
     since: float | None = None
     """The start time in seconds since the epoch, from the best source, or None if it predates the first check."""
-    effect: Effect = NO_EFFECT
-    next: Act = Act.LOOK
+    effect: ProblemImpact = NO_EFFECT
+    next: SuggestedAction = SuggestedAction.LOOK
     reason: str | None = None
     """The explanation, as worded by the source that reported the problem."""
     may_follow_from: tuple[str, ...] = ()
@@ -182,12 +182,12 @@ class Problem:
     start_first: tuple[int, ...] | None = None
     """The brokers to start before a missing broker that may hold stale replicas. It is empty if they are unknown."""
     replication_factor: int = 2
-    """The replication factor that `Act.REASSIGN` suggests."""
+    """The replication factor that `SuggestedAction.REASSIGN` suggests."""
     key: str = field(init=False)
     """The problem's stable identifier, which stays the same if the problem resolves and recurs."""
 
     def __post_init__(self) -> None:
-        object.__setattr__(self, "key", key_of(self.kind, self.about))
+        object.__setattr__(self, "key", problem_key(self.kind, self.about))
 
     @property
     def counts(self) -> bool:
@@ -200,7 +200,7 @@ class Problem:
         return self.severity is not Severity.NOTE and not self.is_put_off
 
 
-def key_of(kind: Kind, about: About) -> str:
+def problem_key(kind: ProblemKind, about: ProblemSubject) -> str:
     """Return a problem's stable key, such as `broker-missing:3`, `group-stuck:reports` or `disk-full:2:/var/kafka`."""
     parts = (about.broker, about.controller, about.topic, about.group, about.connector, about.place)
     return ":".join((str(kind), *(str(part) for part in parts if part is not None)))

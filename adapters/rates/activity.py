@@ -6,19 +6,19 @@ from typing import Final, NamedTuple
 
 from ktui.aliases import method_aliases
 
-STEADY: Final = 5
+STEADY_SAMPLES: Final = 5
 """The number of samples with traffic after which a topic counts as steadily active."""
-STILL: Final = 3
+STOPPED_SAMPLES: Final = 3
 """The number of samples without traffic after which a continuously active topic counts as stopped."""
-PATIENCE: Final = 12
+PAUSE_TOLERANCE: Final = 12
 """The number of its usual pauses that an intermittently active topic is additionally allowed."""
-LONGEST_PAUSE: Final = 30
+MAX_PAUSE_SAMPLES: Final = 30
 """The cap on a pause, in samples. A longer pause says little about the usual interval."""
-NEWEST_PART: Final = 0.3
+LATEST_PAUSE_WEIGHT: Final = 0.3
 """The weight of the latest pause in the moving average of the interval."""
-IDLE_S: Final = 10.0
+MIN_IDLE_S: Final = 10.0
 """The minimum time a topic must have been idle for new traffic to count as a start."""
-KEPT: Final = 100
+MAX_CHANGES: Final = 100
 
 
 class ActivityChange(NamedTuple):
@@ -32,7 +32,7 @@ class ActivityChange(NamedTuple):
 
 
 @method_aliases(patience="stop_threshold")
-class Activity:
+class TopicActivity:
     """The recent traffic pattern of one topic, used to decide when it has started or stopped."""
 
     __slots__ = ("idle_since", "interval", "last_number", "moved_at", "moving", "number_before", "still")
@@ -55,18 +55,18 @@ class Activity:
     @property
     def stop_threshold(self) -> int:
         """Return the number of samples without traffic after which the topic counts as stopped."""
-        return STILL + round(PATIENCE * (self.interval - 1.0))
+        return STOPPED_SAMPLES + round(PAUSE_TOLERANCE * (self.interval - 1.0))
 
 
 @method_aliases(note="add_sample")
-class ActivityChanges:
+class ActivityTracker:
     """A tracker of the topics that most recently started or stopped, with at most one change per topic."""
 
     def __init__(self) -> None:
         self._began: dict[str, ActivityChange] = {}
         self._stopped: dict[str, ActivityChange] = {}
 
-    def add_sample(self, name: str, activity: Activity, number: float, at: float, clock: float) -> None:
+    def add_sample(self, name: str, activity: TopicActivity, number: float, at: float, clock: float) -> None:
         """Update a topic's activity with a sample, and record a start or stop if one is detected.
 
         `number` is the displayed rate after the sample. Zero means that no records arrived since the previous
@@ -78,20 +78,22 @@ class ActivityChanges:
         activity.idle_since = clock if activity.idle_since is None else activity.idle_since
         activity.still += 1
         if activity.still == activity.stop_threshold:
-            if activity.moving >= STEADY:
+            if activity.moving >= STEADY_SAMPLES:
                 self._began.pop(name, None)
                 before = max(activity.last_number, activity.number_before)
                 _add_change(self._stopped, ActivityChange(name, activity.moved_at, before))
             activity.moving = 0
 
-    def _record_traffic(self, name: str, activity: Activity, rate: float, at: float, clock: float) -> None:
+    def _record_traffic(
+        self, name: str, activity: TopicActivity, rate: float, at: float, clock: float
+    ) -> None:
         """Handle a sample with traffic, and record a start if the topic had been idle long enough."""
         idle_since, activity.idle_since = activity.idle_since, None
-        min_idle_s = max(IDLE_S, activity.stop_threshold)
-        pause = min(activity.still + 1, LONGEST_PAUSE)
-        activity.interval += (pause - activity.interval) * NEWEST_PART
+        min_idle_s = max(MIN_IDLE_S, activity.stop_threshold)
+        pause = min(activity.still + 1, MAX_PAUSE_SAMPLES)
+        activity.interval += (pause - activity.interval) * LATEST_PAUSE_WEIGHT
         activity.still, activity.moved_at = 0, at
-        activity.moving = min(activity.moving + 1, STEADY)
+        activity.moving = min(activity.moving + 1, STEADY_SAMPLES)
         activity.last_number, activity.number_before = rate, activity.last_number
         self._stopped.pop(name, None)
         if idle_since is not None and clock - idle_since >= min_idle_s:
@@ -115,5 +117,5 @@ def _add_change(changes: dict[str, ActivityChange], change: ActivityChange) -> N
     """Store a change as the newest entry, evicting the oldest entry if there are too many."""
     changes.pop(change.topic, None)
     changes[change.topic] = change
-    if len(changes) > KEPT:
+    if len(changes) > MAX_CHANGES:
         del changes[next(iter(changes))]

@@ -8,7 +8,7 @@ from ktui.aliases import method_aliases
 
 
 @method_aliases(picture="snapshot")
-class RatesStore:
+class TopicValues:
     """A mapping from topic name to number, with snapshots that are copied only after a change."""
 
     def __init__(self) -> None:

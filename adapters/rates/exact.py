@@ -6,16 +6,16 @@ from collections.abc import Mapping
 from dataclasses import field
 from typing import Final
 
-from ktui.adapters.rates.sleep import SleepWatch
+from ktui.adapters.rates.sleep import SleepDetector
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-FRESH_S: Final = 20.0
+MAX_AGE_S: Final = 20.0
 """The age after which rates are no longer used."""
 
 
 @frozen
-class Counters:
+class BrokerCounters:
     """The cumulative counters of one broker since it started. Unreported counters are None or absent."""
 
     bytes_in: float | None = None
@@ -46,11 +46,11 @@ class ExactRates:
     """A tracker that turns successive counter readings into rates for each broker."""
 
     def __init__(self) -> None:
-        self._before: dict[int, tuple[float, Counters]] = {}
+        self._before: dict[int, tuple[float, BrokerCounters]] = {}
         self._rates: dict[int, BrokerRates] = {}
-        self._sleep = SleepWatch()
+        self._sleep = SleepDetector()
 
-    def update(self, broker: int, counters: Counters, clock: float) -> None:
+    def update(self, broker: int, counters: BrokerCounters, clock: float) -> None:
         """Update a broker's rates from a new reading of its counters.
 
         A counter that decreased was reset by a broker restart, so its rate is unknown.
@@ -76,10 +76,10 @@ class ExactRates:
 
     def snapshot(self, clock: float) -> Mapping[int, BrokerRates]:
         """Return the rates that are recent enough to use, by broker ID."""
-        return {broker: rates for broker, rates in self._rates.items() if clock - rates.clock <= FRESH_S}
+        return {broker: rates for broker, rates in self._rates.items() if clock - rates.clock <= MAX_AGE_S}
 
 
-def _handler_idle_ratio(before: Counters, now: Counters, seconds: float) -> float | None:
+def _handler_idle_ratio(before: BrokerCounters, now: BrokerCounters, seconds: float) -> float | None:
     """Return the fraction of time that the request handlers were idle between two readings.
 
     The idle time counter is preferred, because the reported ratio may be the mean since the broker started.

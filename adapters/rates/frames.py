@@ -15,14 +15,14 @@ from typing import Final, NamedTuple
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-AT_ONCE: Final = 2_000
+SLOTS_PER_STEP: Final = 2_000
 """The number of slots processed before yielding to the event loop."""
 VALUE_BYTES: Final = 4
 
 Steps = Generator[None, None, None]
 
 
-class Frame(NamedTuple):
+class RateFrame(NamedTuple):
     """The mean rates of all series over the interval that ends at one timestamp."""
 
     at: float
@@ -41,14 +41,14 @@ class Frame(NamedTuple):
 
 
 @frozen
-class Tier:
+class HistoryTier:
     """One resolution of the history: the interval between frames, and how many are retained if memory allows."""
 
     step_s: float
     count: int
 
 
-class Filled(NamedTuple):
+class SlotBackfill(NamedTuple):
     """A journal entry for a value that was written into earlier frames. Times are monotonic."""
 
     slot: int
@@ -57,31 +57,33 @@ class Filled(NamedTuple):
     value: float
 
 
-class Wiped(NamedTuple):
+class SlotWipe(NamedTuple):
     """A journal entry for a slot whose history was erased."""
 
     slot: int
 
 
-TIERS: Final = (Tier(1.0, 300), Tier(10.0, 360), Tier(300.0, 288))
+TIERS: Final = (HistoryTier(1.0, 300), HistoryTier(10.0, 360), HistoryTier(300.0, 288))
 """The default resolutions, which cover five minutes, an hour and a day."""
 
 
 @method_aliases(changes="drain_changes", of="from_frames", picture="snapshot")
-class Frames:
+class FrameHistory:
     """A history of frames at several resolutions.
 
     A coarse value is the mean of the finer values that it spans, of which at least half must be known.
     """
 
-    def __init__(self, tiers: Sequence[Tier] = TIERS) -> None:
+    def __init__(self, tiers: Sequence[HistoryTier] = TIERS) -> None:
         self.tiers = tuple(tiers)
-        self._frames: tuple[deque[Frame], ...] = tuple(deque() for _ in tiers)
+        self._frames: tuple[deque[RateFrame], ...] = tuple(deque() for _ in tiers)
         self._bucket_ends = [0.0] * len(tiers)
-        self._journal: list[Filled | Wiped] | None = None
+        self._journal: list[SlotBackfill | SlotWipe] | None = None
 
     @classmethod
-    def from_frames(cls, kept: Sequence[Sequence[Frame]], tiers: Sequence[Tier] = TIERS) -> Frames:
+    def from_frames(
+        cls, kept: Sequence[Sequence[RateFrame]], tiers: Sequence[HistoryTier] = TIERS
+    ) -> FrameHistory:
         """Create a history that continues from existing frames, given as one sequence per tier."""
         frames = cls(tiers)
         frames._frames = tuple(map(deque, kept))
@@ -90,12 +92,12 @@ class Frames:
             frames._bucket_ends[number] = last[0].clock + tier.step_s if last else 0.0
         return frames
 
-    def drain_changes(self) -> list[Filled | Wiped]:
+    def drain_changes(self) -> list[SlotBackfill | SlotWipe]:
         """Return the edits made to earlier frames since the previous call. The first call starts the journal."""
         changes, self._journal = self._journal or [], []
         return changes
 
-    def push(self, frame: Frame, limits: Sequence[int]) -> Steps:
+    def push(self, frame: RateFrame, limits: Sequence[int]) -> Steps:
         """Append a frame and downsample it into the coarser tiers, yielding to the event loop.
 
         `limits` is the maximum number of frames to retain in each tier.
@@ -114,21 +116,21 @@ class Frames:
             while len(frames) > limit:
                 frames.popleft()
 
-    def _push_mean(self, tier_index: int, newest: Frame, finer: Sequence[Frame]) -> Steps:
+    def _push_mean(self, tier_index: int, newest: RateFrame, finer: Sequence[RateFrame]) -> Steps:
         """Append the mean of the `finer` frames to a coarser tier, yielding to the event loop."""
         size = len(newest.values)
         mean = array("f")
-        for start in range(0, size, AT_ONCE):
-            end = min(start + AT_ONCE, size)
+        for start in range(0, size, SLOTS_PER_STEP):
+            end = min(start + SLOTS_PER_STEP, size)
             columns = [_pad_with_nan(frame.values[start:end], end - start) for frame in finer]
             mean.extend(map(_bucket_mean, zip(*columns, strict=True)))
             yield
-        self._frames[tier_index].append(Frame(newest.at, newest.clock, mean))
+        self._frames[tier_index].append(RateFrame(newest.at, newest.clock, mean))
 
     def fill(self, slot: int, after: float, until: float, value: float) -> None:
         """Backfill a slot with `value` in the finest frames between two monotonic times."""
         if self._journal is not None:
-            self._journal.append(Filled(slot, after, until, value))
+            self._journal.append(SlotBackfill(slot, after, until, value))
         for frame in reversed(self._frames[0]):
             if frame.clock <= after:
                 return
@@ -141,13 +143,13 @@ class Frames:
     def wipe(self, slot: int) -> None:
         """Erase the history of a slot so that the slot can be reused."""
         if self._journal is not None:
-            self._journal.append(Wiped(slot))
+            self._journal.append(SlotWipe(slot))
         for frames in self._frames:
             for frame in frames:
                 if slot < len(frame.values):
                     frame.values[slot] = nan
 
-    def snapshot(self) -> tuple[tuple[Frame, ...], ...]:
+    def snapshot(self) -> tuple[tuple[RateFrame, ...], ...]:
         """Return the frames of each tier, oldest first."""
         return tuple(tuple(frames) for frames in self._frames)
 
@@ -170,7 +172,7 @@ def _bucket_mean(values: tuple[float, ...]) -> float:
     return sum(known) / len(known) if 2 * len(known) >= len(values) else nan
 
 
-def limits_for(tiers: Sequence[Tier], slots: int, room_bytes: int) -> tuple[int, ...]:
+def tier_limits(tiers: Sequence[HistoryTier], slots: int, room_bytes: int) -> tuple[int, ...]:
     """Return how many frames of each tier fit in `room_bytes`. Finer tiers have priority."""
     limits, remaining = [], max(room_bytes, 0) // (VALUE_BYTES * max(slots, 1))
     for tier in tiers:

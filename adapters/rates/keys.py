@@ -8,19 +8,19 @@ from typing import Final, NamedTuple
 from ktui.frozen import frozen
 
 
-class Whole(Enum):
+class ClusterKey(Enum):
     """The sentinel key for the rates of the whole cluster."""
 
     CLUSTER = "cluster"
 
 
-CLUSTER: Final = Whole.CLUSTER
+CLUSTER: Final = ClusterKey.CLUSTER
 
-Key = str | int | tuple[str, int] | Whole
+RateKey = str | int | tuple[str, int] | ClusterKey
 """A topic name, a broker ID, a partition as (topic, index), or the cluster."""
 
 
-class Method(StrEnum):
+class RateMethod(StrEnum):
     """The method by which a rate was measured."""
 
     OFFSETS = "offsets"
@@ -35,7 +35,7 @@ class BytesRate(NamedTuple):
     """A rate in bytes per second, with the method that measured it."""
 
     per_s: float
-    method: Method
+    method: RateMethod
 
 
 @frozen
@@ -47,4 +47,4 @@ class MeasuredRate:
 
     messages_per_s: float | None
     bytes_per_s: float | None
-    bytes_method: Method | None
+    bytes_method: RateMethod | None

@@ -19,7 +19,7 @@ class OwnTraffic(NamedTuple):
 
 
 @method_aliases(take="update")
-class Meter:
+class TrafficMeter:
     """A meter that turns cumulative request and byte counters into rates over a sliding window."""
 
     def __init__(self) -> None:

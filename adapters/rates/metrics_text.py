@@ -13,7 +13,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from ktui.adapters.rates.exact import Counters
+from ktui.adapters.rates.exact import BrokerCounters
 
 _LINE: Final = re.compile(r"^([a-zA-Z_:][\w:]*)(?:\{(.*)\})?\s+(\S+)")
 _LABEL: Final = re.compile(r'([a-zA-Z_]\w*)="((?:[^"\\]|\\.)*)"')
@@ -56,9 +56,9 @@ class _CountersBuilder:
         else:
             self.bytes_out = value
 
-    def counters(self) -> Counters:
+    def counters(self) -> BrokerCounters:
         """Build the broker's counters from the collected values."""
-        return Counters(
+        return BrokerCounters(
             _total_or_sum(self.bytes_in, self.topic_in),
             _total_or_sum(self.bytes_out, self.topic_out),
             self.topic_in,
@@ -88,7 +88,7 @@ def _total_or_sum(reported: float | None, topics: Mapping[str, float]) -> float 
     return sum(topics.values()) if reported is None and topics else reported
 
 
-def parse_prometheus(lines: Iterable[str]) -> Counters:
+def parse_prometheus(lines: Iterable[str]) -> BrokerCounters:
     """Parse a broker's counters from Prometheus text. Counters that are not exported are None."""
     builder = _CountersBuilder()
     for line in lines:
@@ -137,7 +137,7 @@ def jolokia_request() -> bytes:
     return json.dumps(reads).encode()
 
 
-def parse_jolokia(text: str) -> Counters:
+def parse_jolokia(text: str) -> BrokerCounters:
     """Parse a broker's counters from the response to `jolokia_request`.
 
     Raises ValueError if the text is not a Jolokia response.

@@ -8,12 +8,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from math import inf, nan
 from typing import Final
 
-from ktui.adapters.rates.frames import Frame
-from ktui.adapters.rates.track import Track
+from ktui.adapters.rates.frames import RateFrame
+from ktui.adapters.rates.track import TopicRateTracker
 from ktui.aliases import method_aliases
 
-MOST_PARTITIONS: Final = 5_000
-MOMENTS: Final = 300
+MAX_HISTORY_PARTITIONS: Final = 5_000
+MAX_FRAMES: Final = 300
 ARRAY_BYTES: Final = 80
 """The memory overhead of an array, excluding its values."""
 
@@ -26,7 +26,7 @@ class PartitionHistory:
     """
 
     def __init__(self) -> None:
-        self._frames: dict[str, deque[Frame]] = {}
+        self._frames: dict[str, deque[RateFrame]] = {}
         self._sizes: dict[str, int] = {}
         self.left_out = 0
         """The number of pinned partitions that exceed the limit."""
@@ -36,30 +36,30 @@ class PartitionHistory:
 
         `pinned` and `seen` (visible) are (topic, partition count) pairs, most important first.
         """
-        self.left_out = max(0, sum(count for _, count in pinned) - MOST_PARTITIONS)
-        remaining, sizes = MOST_PARTITIONS, dict[str, int]()
+        self.left_out = max(0, sum(count for _, count in pinned) - MAX_HISTORY_PARTITIONS)
+        remaining, sizes = MAX_HISTORY_PARTITIONS, dict[str, int]()
         for name, count in dict([*pinned, *seen]).items():
             if remaining <= 0:
                 break
             sizes[name] = min(count, remaining)
             remaining -= sizes[name]
-        self._frames = {name: self._frames.get(name) or deque(maxlen=MOMENTS) for name in sizes}
+        self._frames = {name: self._frames.get(name) or deque(maxlen=MAX_FRAMES) for name in sizes}
         self._sizes = sizes
 
-    def put(self, tracks: Mapping[str, Track], at: float, clock: float, since: float) -> None:
+    def put(self, tracks: Mapping[str, TopicRateTracker], at: float, clock: float, since: float) -> None:
         """Append the latest rates of each selected topic. Partitions not sampled after `since` get no value."""
         for name, frames in self._frames.items():
             track = tracks.get(name)
             if track is not None:
-                frames.append(Frame(at, clock, _fresh_rates(track, self._sizes[name], since)))
+                frames.append(RateFrame(at, clock, _fresh_rates(track, self._sizes[name], since)))
 
     def repeat(self, at: float, clock: float) -> None:
         """Append a copy of each topic's latest frame with a new timestamp."""
         for frames in self._frames.values():
             if frames:
-                frames.append(Frame(at, clock, frames[-1].values))
+                frames.append(RateFrame(at, clock, frames[-1].values))
 
-    def snapshot(self) -> Mapping[str, tuple[Frame, ...]]:
+    def snapshot(self) -> Mapping[str, tuple[RateFrame, ...]]:
         """Return the frames of each topic, oldest first."""
         return {name: tuple(frames) for name, frames in self._frames.items()}
 
@@ -72,7 +72,7 @@ class PartitionHistory:
         )
 
 
-def _fresh_rates(track: Track, size: int, since: float) -> array[float]:
+def _fresh_rates(track: TopicRateTracker, size: int, since: float) -> array[float]:
     """Return the rates of the first `size` partitions, with NaN for those leaderless or not sampled after `since`."""
     if since < track.sampled_at() and max(track.stamps, default=inf) < inf:
         return array("f", track.rates[:size])

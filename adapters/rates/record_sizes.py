@@ -12,15 +12,15 @@ from collections.abc import Iterable, Mapping
 from statistics import median
 from typing import Final
 
-from ktui.adapters.rates.book import RatesStore
+from ktui.adapters.rates.book import TopicValues
 from ktui.adapters.rates.frames import Steps
-from ktui.adapters.rates.track import Track
+from ktui.adapters.rates.track import TopicRateTracker
 from ktui.aliases import method_aliases
 
 SAMPLES: Final = 5
-SUSPICIOUS: Final = 0.5
+OUTLIER_RATIO: Final = 0.5
 """A sample below this fraction of the mean is accepted only if the next sample confirms it."""
-AT_ONCE: Final = 300
+TOPICS_PER_STEP: Final = 300
 
 _LogPosition = tuple[int, float]
 """A partition's size in bytes and its end offset."""
@@ -34,7 +34,7 @@ class RecordSizes:
         self._before: dict[int, dict[str, dict[int, _LogPosition]]] = {}
         self._samples: dict[str, deque[float]] = {}
         self._suspects: set[str] = set()
-        self._means = RatesStore()
+        self._means = TopicValues()
 
     def mean(self, topic: str) -> float | None:
         """Return a topic's mean record size in bytes, or None if it is not known yet."""
@@ -45,7 +45,11 @@ class RecordSizes:
         return self._means.snapshot()
 
     def observe(
-        self, broker: int, sizes: Mapping[str, Mapping[int, int]], at: float, tracks: Iterable[Track]
+        self,
+        broker: int,
+        sizes: Mapping[str, Mapping[int, int]],
+        at: float,
+        tracks: Iterable[TopicRateTracker],
     ) -> Steps:
         """Update the estimates from a broker's replica sizes, yielding to the event loop.
 
@@ -58,7 +62,7 @@ class RecordSizes:
             if topic_sizes is not None and led is not None:
                 now[track.name] = _log_positions(track, led, topic_sizes, at)
                 self._sample_growth(track.name, before.get(track.name, {}), now[track.name])
-            if number % AT_ONCE == 0:
+            if number % TOPICS_PER_STEP == 0:
                 yield
         self._before[broker] = now
 
@@ -78,13 +82,13 @@ class RecordSizes:
     def _add_sample(self, name: str, sample: float) -> None:
         """Add a sample and update the topic's median, skipping an unconfirmed low outlier."""
         mean = self._means.get(name)
-        if mean is not None and sample < mean * SUSPICIOUS and name not in self._suspects:
+        if mean is not None and sample < mean * OUTLIER_RATIO and name not in self._suspects:
             self._suspects.add(name)
             return
         samples = self._samples.setdefault(name, deque(maxlen=SAMPLES))
         if name in self._suspects:
             self._suspects.discard(name)
-            if mean is not None and sample < mean * SUSPICIOUS:
+            if mean is not None and sample < mean * OUTLIER_RATIO:
                 samples.clear()
         samples.append(sample)
         self._means.replace(name, median(samples))
@@ -99,7 +103,7 @@ class RecordSizes:
 
 
 def _log_positions(
-    track: Track, led: Iterable[int], sizes: Mapping[int, int], at: float
+    track: TopicRateTracker, led: Iterable[int], sizes: Mapping[int, int], at: float
 ) -> dict[int, _LogPosition]:
     """Return the size and end offset at time `at` of each partition in `led` for which both are known."""
     positions = ((index, sizes.get(index), track.offset_at(index, at)) for index in led)

@@ -7,15 +7,15 @@ from typing import Final
 from ktui.aliases import method_aliases
 
 WINDOW_S: Final = 5.0
-STEP: Final = 0.5
+STEP_RATIO: Final = 0.5
 """The fraction of the mean by which a sample must differ to restart the mean."""
-LEAST_RECORDS: Final = 2.0
+NOISE_RECORDS: Final = 2.0
 """A difference of up to this many records is counting noise, unless the mean has just restarted."""
 _SLACK_S: Final = 0.5
 
 
 @method_aliases(forget="reset")
-class Shown:
+class SmoothedRate:
     """A five-second moving average of a rate that restarts when a sample differs from it by more than half."""
 
     __slots__ = ("_samples", "_seconds", "value")
@@ -30,8 +30,8 @@ class Shown:
         mean = self.value
         if mean is not None:
             difference = abs(rate - mean)
-            is_noise = difference * seconds <= LEAST_RECORDS and len(self._samples) > 1
-            if difference > mean * STEP and not is_noise:
+            is_noise = difference * seconds <= NOISE_RECORDS and len(self._samples) > 1
+            if difference > mean * STEP_RATIO and not is_noise:
                 self._samples.clear()
                 self._seconds = 0.0
         self._samples.append((rate, seconds))

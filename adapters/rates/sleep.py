@@ -7,12 +7,12 @@ from typing import Final
 
 from ktui.aliases import method_aliases
 
-NOTICED_S: Final = 3.0
+MIN_DRIFT_S: Final = 3.0
 """The drift between the wall and monotonic clocks that indicates sleep. Time servers make smaller corrections."""
 
 
 @method_aliases(is_over="has_slept")
-class SleepWatch:
+class SleepDetector:
     """A detector of system sleep that compares the wall clock with the monotonic clock."""
 
     def __init__(self) -> None:
@@ -21,7 +21,7 @@ class SleepWatch:
     def has_slept(self) -> bool:
         """Return whether the machine slept, or its clock was changed, since the previous call."""
         before, self._offset_s = self._offset_s, self._clock_offset()
-        return abs(self._offset_s - before) > NOTICED_S
+        return abs(self._offset_s - before) > MIN_DRIFT_S
 
     @staticmethod
     def _clock_offset() -> float:

@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from math import nan
 from typing import Final, Generic, NamedTuple, TypeVar
 
-from ktui.adapters.rates.frames import TIERS, Frame, Frames, Steps, Tier
+from ktui.adapters.rates.frames import TIERS, FrameHistory, HistoryTier, RateFrame, Steps
 from ktui.aliases import method_aliases
 
 K = TypeVar("K")
@@ -15,14 +15,14 @@ NO_VALUE: Final = nan
 
 
 @method_aliases(number="current_rate")
-class RatesSnapshot(NamedTuple, Generic[K]):
+class SeriesSnapshot(NamedTuple, Generic[K]):
     """A snapshot of keyed rate series for other threads: the slots, the frames and the displayed rates.
 
     The meaning of its slots, frames and rates never changes.
     """
 
     slots: Mapping[K, int]
-    tiers: tuple[tuple[Frame, ...], ...]
+    tiers: tuple[tuple[RateFrame, ...], ...]
     shown: array[float]
 
     def current_rate(self, key: K) -> float | None:
@@ -33,11 +33,11 @@ class RatesSnapshot(NamedTuple, Generic[K]):
 
 
 @method_aliases(picture="snapshot", rest="set_default")
-class SlotFrames(Generic[K]):
+class KeyedSeries(Generic[K]):
     """A set of rate series with a shared frame history, in which keys can be added and removed."""
 
-    def __init__(self, tiers: Sequence[Tier] = TIERS) -> None:
-        self.frames = Frames(tiers)
+    def __init__(self, tiers: Sequence[HistoryTier] = TIERS) -> None:
+        self.frames = FrameHistory(tiers)
         self._slots: dict[K, int] = {}
         self._published_slots: Mapping[K, int] = {}
         self._is_published = True
@@ -102,10 +102,10 @@ class SlotFrames(Generic[K]):
 
     def end(self, at: float, clock: float, limits: Sequence[int]) -> Steps:
         """Append the current frame to the history, yielding to the event loop."""
-        yield from self.frames.push(Frame(at, clock, self._current[:]), limits)
+        yield from self.frames.push(RateFrame(at, clock, self._current[:]), limits)
 
-    def snapshot(self) -> RatesSnapshot[K]:
+    def snapshot(self) -> SeriesSnapshot[K]:
         """Return a snapshot of all series for other threads."""
         if not self._is_published:
             self._published_slots, self._is_published = dict(self._slots), True
-        return RatesSnapshot(self._published_slots, self.frames.snapshot(), self._shown[:])
+        return SeriesSnapshot(self._published_slots, self.frames.snapshot(), self._shown[:])

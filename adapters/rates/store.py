@@ -8,24 +8,24 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.rates.activity import ActivityChanges
-from ktui.adapters.rates.book import RatesStore
+from ktui.adapters.rates.activity import ActivityTracker
+from ktui.adapters.rates.book import TopicValues
 from ktui.adapters.rates.exact import ExactRates
-from ktui.adapters.rates.frames import TIERS, Steps, Tier, limits_for
+from ktui.adapters.rates.frames import TIERS, HistoryTier, Steps, tier_limits
 from ktui.adapters.rates.meter import OwnTraffic
 from ktui.adapters.rates.partition_history import PartitionHistory
 from ktui.adapters.rates.record_sizes import RecordSizes
-from ktui.adapters.rates.slots import NO_VALUE, SlotFrames
-from ktui.adapters.rates.totals import SHOWN_MISSES, TickSums, Totals
-from ktui.adapters.rates.track import Track
-from ktui.adapters.rates.view import RatesView
+from ktui.adapters.rates.slots import NO_VALUE, KeyedSeries
+from ktui.adapters.rates.totals import MAX_MISSED_SAMPLES, RateTotals, TickSums
+from ktui.adapters.rates.track import TopicRateTracker
+from ktui.adapters.rates.view import RatesSnapshot
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 MEMORY_BYTES: Final = 32_000_000
-AT_ONCE: Final = 500
+TOPICS_PER_STEP: Final = 500
 """The number of topics processed before yielding to the event loop."""
-LATE: Final = 1.5
+BACKFILL_TICKS: Final = 1.5
 """A sample that spans more than this many ticks is backfilled into earlier frames."""
 
 
@@ -41,7 +41,7 @@ class Tick:
     """The end of the previous tick. Earlier samples belong to that tick."""
     seconds: float
     """The duration of the tick."""
-    patience_s: Callable[[Track], float]
+    patience_s: Callable[[TopicRateTracker], float]
     """A function that returns how old a topic's samples may be while it waits for its turn, or 0 if it is
     sampled every tick.
     """
@@ -64,23 +64,23 @@ class Tick:
 class RateStore:
     """The store of all rates of a cluster. One thread writes to it, and any thread may read its snapshots."""
 
-    def __init__(self, *, memory_bytes: int = MEMORY_BYTES, tiers: Sequence[Tier] = TIERS) -> None:
-        self.topics: SlotFrames[str] = SlotFrames(tiers)
-        self.totals = Totals()
+    def __init__(self, *, memory_bytes: int = MEMORY_BYTES, tiers: Sequence[HistoryTier] = TIERS) -> None:
+        self.topics: KeyedSeries[str] = KeyedSeries(tiers)
+        self.totals = RateTotals()
         self.partitions = PartitionHistory()
         self.sizes = RecordSizes()
         self.exact = ExactRates()
-        self._quiet = RatesStore()
+        self._quiet = TopicValues()
         """The topics without a slot that are known to be idle, with the monotonic time since which they have
         been idle.
         """
-        self._changes = ActivityChanges()
+        self._changes = ActivityTracker()
         self._memory_bytes = memory_bytes
         self._tiers = tuple(tiers)
-        self._limits = limits_for(self._tiers, 1, memory_bytes)
+        self._limits = tier_limits(self._tiers, 1, memory_bytes)
         self._revision = 0
 
-    def record_tick(self, tick: Tick, tracks: Mapping[str, Track]) -> Steps:
+    def record_tick(self, tick: Tick, tracks: Mapping[str, TopicRateTracker]) -> Steps:
         """Record a tick's samples for topics, partitions, brokers and the cluster, yielding to the event loop."""
         self.topics.begin()
         sums = TickSums(self.sizes)
@@ -90,12 +90,12 @@ class RateStore:
             sampled_at = track.sampled_at()
             self._record_topic(track, tick, since, sampled_at)
             sums.add(track, since, is_fresh=sampled_at > since)
-            if number % AT_ONCE == 0:
+            if number % TOPICS_PER_STEP == 0:
                 yield
         self.totals.update(sums, tick.brokers, tick.seconds)
         self.partitions.put(tracks, tick.at, tick.clock, tick.began)
         available_bytes = self._memory_bytes - self.partitions.bytes - self.totals.slots.frames.bytes
-        self._limits = limits_for(self._tiers, len(self.topics), available_bytes)
+        self._limits = tier_limits(self._tiers, len(self.topics), available_bytes)
         yield
         yield from self._push_frames(tick.at, tick.clock)
 
@@ -113,7 +113,7 @@ class RateStore:
         yield from self.totals.slots.end(at, clock, full)
         yield from self.topics.end(at, clock, self._limits)
 
-    def _record_topic(self, track: Track, tick: Tick, since: float, sampled_at: float) -> None:
+    def _record_topic(self, track: TopicRateTracker, tick: Tick, since: float, sampled_at: float) -> None:
         """Record a topic's rate for this tick, or a gap if it has no new, valid sample."""
         if sampled_at <= tick.began:
             if sampled_at > since:
@@ -128,7 +128,7 @@ class RateStore:
         else:
             self._record_rate(track, rate, tick)
 
-    def _record_rate(self, track: Track, rate: float, tick: Tick) -> None:
+    def _record_rate(self, track: TopicRateTracker, rate: float, tick: Tick) -> None:
         """Record a topic's known rate, and backfill earlier frames if the sample spans several ticks."""
         name, before = track.name, track.covers_from
         seconds = tick.clock - before if before is not None else tick.seconds
@@ -140,7 +140,7 @@ class RateStore:
                 self._quiet.put(name, tick.clock - seconds)
                 return
             self._start_series(name, before if before is not None else tick.clock - seconds)
-        if before is not None and seconds > LATE * tick.seconds:
+        if before is not None and seconds > BACKFILL_TICKS * tick.seconds:
             self.topics.fill(name, before, tick.clock, rate)
         self._write_rate(track, rate)
 
@@ -151,21 +151,21 @@ class RateStore:
         if quiet_since is not None:
             self.topics.fill(name, quiet_since, until, 0.0)
 
-    def _record_miss(self, track: Track) -> None:
+    def _record_miss(self, track: TopicRateTracker) -> None:
         """Record a missed sample, and clear the topic's displayed rate after repeated misses."""
         track.missed += 1
         track.activity.idle_since = None
-        if track.missed >= SHOWN_MISSES or not track.has_value:
+        if track.missed >= MAX_MISSED_SAMPLES or not track.has_value:
             track.shown.reset()
             self._quiet.drop(track.name)
         self._write_rate(track, NO_VALUE)
 
-    def _write_rate(self, track: Track, rate: float) -> None:
+    def _write_rate(self, track: TopicRateTracker, rate: float) -> None:
         """Write a topic's rate to the current frame if the topic has a slot."""
         if track.name in self.topics:
             self.topics.put(track.name, rate, track.shown.value)
 
-    def backfill(self, track: Track, after: float, at: float, clock: float) -> None:
+    def backfill(self, track: TopicRateTracker, after: float, at: float, clock: float) -> None:
         """Backfill the mean rate of a rarely sampled topic over the whole time since its previous sample, `after`."""
         rate = track.rate()
         if not rate > 0:
@@ -177,7 +177,7 @@ class RateStore:
         self.topics.fill(track.name, after, clock, rate)
         track.has_value, track.covers_from = True, clock
 
-    def mark_idle(self, track: Track) -> None:
+    def mark_idle(self, track: TopicRateTracker) -> None:
         """Mark a topic as idle, and therefore no longer sampled every tick."""
         self._quiet.drop(track.name)
         is_known = track.has_value and not track.missed
@@ -230,10 +230,10 @@ class RateStore:
 
     def snapshot(
         self, at: float, clock: float, *, own: OwnTraffic | None, active_period_s: float
-    ) -> RatesView:
+    ) -> RatesSnapshot:
         """Return a new snapshot of all rates that is safe to read from any thread."""
         self._revision += 1
-        return RatesView(
+        return RatesSnapshot(
             revision=self._revision,
             at=at,
             clock=clock,

@@ -6,14 +6,14 @@ from collections.abc import Iterable, Mapping
 from math import nan
 from typing import Final
 
-from ktui.adapters.rates.keys import CLUSTER, Whole
+from ktui.adapters.rates.keys import CLUSTER, ClusterKey
 from ktui.adapters.rates.record_sizes import RecordSizes
-from ktui.adapters.rates.shown import Shown
-from ktui.adapters.rates.slots import SlotFrames
-from ktui.adapters.rates.track import Track
+from ktui.adapters.rates.shown import SmoothedRate
+from ktui.adapters.rates.slots import KeyedSeries
+from ktui.adapters.rates.track import TopicRateTracker
 from ktui.aliases import method_aliases
 
-SHOWN_MISSES: Final = 2
+MAX_MISSED_SAMPLES: Final = 2
 """The number of consecutive missed samples after which a rate is no longer displayed."""
 
 
@@ -43,7 +43,7 @@ class TickSums:
         self._has_lost_rate = False
         """Whether a topic's rate was known earlier but is unknown now."""
 
-    def add(self, track: Track, since: float, *, is_fresh: bool) -> None:
+    def add(self, track: TopicRateTracker, since: float, *, is_fresh: bool) -> None:
         """Add a topic's partition rates to the sums of their leaders.
 
         Samples taken at or before `since` are stale. `is_fresh` means that the topic has no stale samples.
@@ -99,14 +99,14 @@ class TickSums:
 
 
 @method_aliases(take="update")
-class Totals:
+class RateTotals:
     """The rate history of each broker and of the whole cluster."""
 
     def __init__(self) -> None:
-        self.slots: SlotFrames[int | Whole] = SlotFrames()
-        self.record_bytes: Mapping[int | Whole, float] = {}
-        self._shown: dict[int | Whole, Shown] = {}
-        self._missed: dict[int | Whole, int] = {}
+        self.slots: KeyedSeries[int | ClusterKey] = KeyedSeries()
+        self.record_bytes: Mapping[int | ClusterKey, float] = {}
+        self._shown: dict[int | ClusterKey, SmoothedRate] = {}
+        self._missed: dict[int | ClusterKey, int] = {}
 
     def update(self, sums: TickSums, brokers: Mapping[int, bool | None], seconds: float) -> None:
         """Record a tick's totals for each broker and the cluster. `brokers` is as in `Tick.brokers`."""
@@ -124,19 +124,19 @@ class Totals:
         """Update the mean record size per broker and for the cluster, retaining the last value while there is
         no traffic.
         """
-        sizes: dict[int | Whole, float | None] = {CLUSTER: sums.record_bytes(brokers)}
+        sizes: dict[int | ClusterKey, float | None] = {CLUSTER: sums.record_bytes(brokers)}
         sizes.update((broker, sums.record_bytes((broker,))) for broker in brokers)
         now = {key: size or self.record_bytes.get(key) for key, size in sizes.items()}
         self.record_bytes = {key: size for key, size in now.items() if size is not None}
 
-    def _record_rate(self, key: int | Whole, rate: float, seconds: float) -> None:
+    def _record_rate(self, key: int | ClusterKey, rate: float, seconds: float) -> None:
         """Write a total to the current frame and update its smoothed value, which repeated misses clear."""
-        shown = self._shown.setdefault(key, Shown())
+        shown = self._shown.setdefault(key, SmoothedRate())
         if rate == rate:
             shown.add(rate, seconds)
             self._missed[key] = 0
         else:
             self._missed[key] = self._missed.get(key, 0) + 1
-            if self._missed[key] >= SHOWN_MISSES:
+            if self._missed[key] >= MAX_MISSED_SAMPLES:
                 shown.reset()
         self.slots.put(key, rate, shown.value)

@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from math import inf, nan
 from typing import Final
 
-from ktui.adapters.cluster.partitions import Column, column, led_by
+from ktui.adapters.cluster.partitions import Column, column, partitions_by_leader
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.rates.activity import Activity
-from ktui.adapters.rates.shown import Shown
+from ktui.adapters.rates.activity import TopicActivity
+from ktui.adapters.rates.shown import SmoothedRate
 from ktui.aliases import method_aliases
 
 UNKNOWN: Final = -1
@@ -18,7 +18,7 @@ NEVER: Final = -inf
 ENTRY_BYTES: Final = 44
 TOPIC_BYTES: Final = 6
 
-Group = tuple[int, tuple[int, ...]]
+LeaderPartitions = tuple[int, tuple[int, ...]]
 """A leader's broker ID and the indexes of the partitions that it leads."""
 
 
@@ -30,7 +30,7 @@ Group = tuple[int, tuple[int, ...]]
     take_epochs="record_epochs",
     wake="skip_idle_samples",
 )
-class Track:
+class TopicRateTracker:
     """The end offsets and message rates of the partitions of one sampled topic.
 
     Times are `time.monotonic()` values, and an unknown rate is NaN. A partition without a leader cannot be
@@ -67,13 +67,13 @@ class Track:
         """The records per second of each partition, measured between its last two samples."""
         self.stamps = array("d")
         """The time of each partition's last sample: `NEVER` before the first sample, or +inf if it has no leader."""
-        self.groups: tuple[Group, ...] = ()
+        self.groups: tuple[LeaderPartitions, ...] = ()
         self.cost_bytes = 0
         """The approximate network cost of one sample, for request and response together."""
         self.moved_at = NEVER
         """The time of the last sample in which any end offset increased."""
-        self.shown = Shown()
-        self.activity = Activity()
+        self.shown = SmoothedRate()
+        self.activity = TopicActivity()
         self.has_value = False
         """Whether the topic's rate has ever been known."""
         self.covers_from: float | None = None
@@ -100,7 +100,7 @@ class Track:
         for index, leader in enumerate(leaders):
             self._set_has_leader(index, leader >= 0)
         self._leaders = leaders
-        self.groups = led_by(topic.table)
+        self.groups = partitions_by_leader(topic.table)
         self.cost_bytes = ENTRY_BYTES * len(leaders) + len(self.groups) * (TOPIC_BYTES + 2 * len(self.name))
         return True
 

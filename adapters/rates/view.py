@@ -12,19 +12,19 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.exact import BrokerRates
-from ktui.adapters.rates.frames import TIERS, Frame
-from ktui.adapters.rates.keys import CLUSTER, BytesRate, Key, Method, Whole
+from ktui.adapters.rates.frames import TIERS, RateFrame
+from ktui.adapters.rates.keys import CLUSTER, BytesRate, ClusterKey, RateKey, RateMethod
 from ktui.adapters.rates.meter import OwnTraffic
-from ktui.adapters.rates.shown import Shown
-from ktui.adapters.rates.slots import RatesSnapshot
+from ktui.adapters.rates.shown import SmoothedRate
+from ktui.adapters.rates.slots import SeriesSnapshot
 
-NUMBER_FRAMES: Final = 10
+SMOOTHING_FRAMES: Final = 10
 """The frames read to smooth a partition's rate. The oldest lie outside the window and only reveal a sudden change."""
-LOOKED_FOR: Final = 100
+CACHED_BUSIEST: Final = 100
 """The number of busiest topics that are cached after the first query."""
 
 
-class Point(NamedTuple):
+class RatePoint(NamedTuple):
     """One point in a rate history. Its value is None if the rate was unknown."""
 
     at: float
@@ -32,14 +32,16 @@ class Point(NamedTuple):
     value: float | None
 
 
-LOOKED_BACK: Final = 60
+COMPARED_FRAMES: Final = 60
 """The number of recent frames checked for traffic, which is more than any sparkline shows."""
-NO_PICTURE: Final[RatesSnapshot[str]] = RatesSnapshot({}, ((),) * len(TIERS), array("f"))
-NO_TOTALS: Final[RatesSnapshot[int | Whole]] = RatesSnapshot({}, ((),) * len(TIERS), array("f"))
+EMPTY_TOPIC_SERIES: Final[SeriesSnapshot[str]] = SeriesSnapshot({}, ((),) * len(TIERS), array("f"))
+EMPTY_TOTAL_SERIES: Final[SeriesSnapshot[int | ClusterKey]] = SeriesSnapshot(
+    {}, ((),) * len(TIERS), array("f")
+)
 
 
 @dataclass(frozen=True, eq=False)
-class RatesView:
+class RatesSnapshot:
     """An immutable snapshot of the throughput of topics, partitions, brokers and the cluster.
 
     A rate of 0.0 means known to be idle, and None means unknown. A value that is missing from a history may
@@ -61,13 +63,13 @@ class RatesView:
     """Topics that became active after being idle, newest first."""
     stopped: tuple[ActivityChange, ...] = ()
     """Topics that were steadily active and have stopped, newest first."""
-    topics: RatesSnapshot[str] = NO_PICTURE
-    totals: RatesSnapshot[int | Whole] = NO_TOTALS
-    partitions: Mapping[str, tuple[Frame, ...]] = field(default_factory=dict)
+    topics: SeriesSnapshot[str] = EMPTY_TOPIC_SERIES
+    totals: SeriesSnapshot[int | ClusterKey] = EMPTY_TOTAL_SERIES
+    partitions: Mapping[str, tuple[RateFrame, ...]] = field(default_factory=dict)
     quiet: Mapping[str, float] = field(default_factory=dict)
     """Topics that have never had traffic, with the monotonic time since which they are known to be idle."""
     record_sizes: Mapping[str, float] = field(default_factory=dict)
-    total_record_sizes: Mapping[int | Whole, float] = field(default_factory=dict)
+    total_record_sizes: Mapping[int | ClusterKey, float] = field(default_factory=dict)
     exact: Mapping[int, BrokerRates] = field(default_factory=dict)
     pins_left_out: int = 0
     """The number of pinned partitions that have no history because of the partition limit."""
@@ -76,7 +78,7 @@ class RatesView:
         """Return a topic's smoothed message rate, as shown beside its sparkline."""
         return self.per_s(topic)
 
-    def per_s(self, key: Key) -> float | None:
+    def per_s(self, key: RateKey) -> float | None:
         """Return the message rate of a topic, partition, broker or the cluster, or None if it is unknown.
 
         The rate is a five-second average that restarts on a sudden change.
@@ -88,12 +90,12 @@ class RatesView:
             return 0.0 if rate is None and key in self.quiet else rate
         return self.totals.current_rate(key)
 
-    def spark(self, key: Key, width: int) -> tuple[float | None, ...]:
+    def spark(self, key: RateKey, width: int) -> tuple[float | None, ...]:
         """Return the latest `width` rates for a sparkline, oldest first, padded with None on the left."""
         values = self._values(key, self._frames(key, 0, width))
         return (*(None,) * (width - len(values)), *values)
 
-    def history(self, key: Key, span_s: float) -> tuple[Point, ...]:
+    def history(self, key: RateKey, span_s: float) -> tuple[RatePoint, ...]:
         """Return the message rates over the last `span_s` seconds, oldest first.
 
         The resolution is 1 second for up to five minutes, 10 seconds for up to an hour, and 5 minutes beyond
@@ -102,24 +104,24 @@ class RatesView:
         coarsest = next(
             (n for n, tier in enumerate(TIERS) if tier.step_s * tier.count >= span_s), len(TIERS) - 1
         )
-        points: list[Point] = []
+        points: list[RatePoint] = []
         for tier in range(coarsest, -1, -1):
             last = points[-1].at if points else self.at - span_s
             points += [point for point in self._points(key, tier, TIERS[tier].count) if point.at > last]
         return tuple(points)
 
-    def bytes_per_s(self, key: str | int | Whole) -> BytesRate | None:
+    def bytes_per_s(self, key: str | int | ClusterKey) -> BytesRate | None:
         """Return the incoming byte rate of a topic, broker or the cluster, without replication, or None if unknown."""
         exact = self._exact_bytes_in(key)
         if exact is not None:
-            return BytesRate(exact, Method.METRICS)
+            return BytesRate(exact, RateMethod.METRICS)
         messages = self.per_s(key)
         if not messages:
-            return None if messages is None else BytesRate(0.0, Method.LOG_GROWTH)
+            return None if messages is None else BytesRate(0.0, RateMethod.LOG_GROWTH)
         size = self.record_sizes.get(key) if isinstance(key, str) else self.total_record_sizes.get(key)
-        return None if size is None else BytesRate(messages * size, Method.LOG_GROWTH)
+        return None if size is None else BytesRate(messages * size, RateMethod.LOG_GROWTH)
 
-    def bytes_out_per_s(self, key: str | int | Whole) -> float | None:
+    def bytes_out_per_s(self, key: str | int | ClusterKey) -> float | None:
         """Return the byte rate sent to consumers, or None if broker metrics are unavailable."""
         if isinstance(key, int):
             rates = self.exact.get(key)
@@ -139,7 +141,7 @@ class RatesView:
         """Return the mean on-disk size of a topic's records, or None if it is unknown."""
         return self.record_sizes.get(topic)
 
-    def is_like(self, other: RatesView) -> bool:
+    def is_like(self, other: RatesSnapshot) -> bool:
         """Return whether this snapshot differs from `other` only in time, with no traffic in any sparkline."""
         return (
             self.quiet is other.quiet
@@ -147,19 +149,19 @@ class RatesView:
             and self.record_sizes is other.record_sizes
             and not (self.exact or other.exact)
             and self.partitions.keys() == other.partitions.keys()
-            and not any(any(frame.values) for frame in self.topics.tiers[0][-LOOKED_BACK:])
+            and not any(any(frame.values) for frame in self.topics.tiers[0][-COMPARED_FRAMES:])
         )
 
     def busiest(self, count: int) -> tuple[str, ...]:
         """Return the names of up to `count` topics with the highest rates, highest first. Idle topics are omitted."""
-        if count > LOOKED_FOR:
+        if count > CACHED_BUSIEST:
             return tuple(name for _, name in nlargest(count, self._active_topics()))
         return self._busiest[:count]
 
     @cached_property
     def _busiest(self) -> tuple[str, ...]:
         """Return the cached ranking of topic names by rate, highest first."""
-        return tuple(name for _, name in nlargest(LOOKED_FOR, self._active_topics()))
+        return tuple(name for _, name in nlargest(CACHED_BUSIEST, self._active_topics()))
 
     def _active_topics(self) -> Iterator[tuple[float, str]]:
         """Yield (rate, name) for each topic whose rate is above zero."""
@@ -168,20 +170,20 @@ class RatesView:
             if slot < len(shown) and shown[slot] > 0:
                 yield shown[slot], name
 
-    def _points(self, key: Key, tier: int, count: int) -> list[Point]:
+    def _points(self, key: RateKey, tier: int, count: int) -> list[RatePoint]:
         """Return the latest `count` points of a series in one tier."""
         frames = self._frames(key, tier, count)
         return [
-            Point(frame.at, value) for frame, value in zip(frames, self._values(key, frames), strict=True)
+            RatePoint(frame.at, value) for frame, value in zip(frames, self._values(key, frames), strict=True)
         ]
 
-    def _frames(self, key: Key, tier: int, count: int) -> Sequence[Frame]:
+    def _frames(self, key: RateKey, tier: int, count: int) -> Sequence[RateFrame]:
         """Return the latest `count` frames of the tier that holds a key's series."""
         if isinstance(key, tuple):
             return self.partitions.get(key[0], ())[-count:] if tier == 0 else ()
         return (self.topics if isinstance(key, str) else self.totals).tiers[tier][-count:]
 
-    def _values(self, key: Key, frames: Sequence[Frame]) -> Sequence[float | None]:
+    def _values(self, key: RateKey, frames: Sequence[RateFrame]) -> Sequence[float | None]:
         """Return a key's rate in each frame: None if unknown, or zero while a topic was known to be idle."""
         if isinstance(key, tuple):
             slot: int | None = key[1]
@@ -198,8 +200,8 @@ class RatesView:
 
     def _partition_rate(self, topic: str, index: int) -> float | None:
         """Return a partition's smoothed message rate, or None if its latest rate is unknown."""
-        smoothed = Shown()
-        frames = self.partitions.get(topic, ())[-NUMBER_FRAMES:]
+        smoothed = SmoothedRate()
+        frames = self.partitions.get(topic, ())[-SMOOTHING_FRAMES:]
         if not frames or frames[-1].value(index) is None:
             return None
         for frame in frames:
@@ -208,7 +210,7 @@ class RatesView:
                 smoothed.add(value, 1.0)
         return smoothed.value
 
-    def _exact_bytes_in(self, key: str | int | Whole) -> float | None:
+    def _exact_bytes_in(self, key: str | int | ClusterKey) -> float | None:
         """Return the incoming byte rate according to broker metrics, or None if they are missing or incomplete."""
         if isinstance(key, int):
             rates = self.exact.get(key)
@@ -233,4 +235,4 @@ def _sum_or_none(values: Iterable[float | None]) -> float | None:
     return None if None in known else sum(value for value in known if value is not None)
 
 
-EMPTY_VIEW: Final = RatesView()
+EMPTY_RATES: Final = RatesSnapshot()

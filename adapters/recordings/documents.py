@@ -7,15 +7,15 @@ from dataclasses import field, replace
 from typing import Any
 
 from ktui.adapters.cluster.events import ClusterEvent
-from ktui.adapters.cluster.reducer_memory import Memory
+from ktui.adapters.cluster.reducer_memory import ReducerCheckpoint
 from ktui.adapters.common.errors import ProtocolError
-from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
-from ktui.adapters.recordings.event_codec import read_event, write_event
-from ktui.adapters.recordings.payload import Blobs, join, split
+from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.recordings.event_codec import decode_event, encode_event
+from ktui.adapters.recordings.payload import Blobs, pack_payload, unpack_payload
 from ktui.adapters.recordings.plain import from_plain, to_plain
-from ktui.adapters.recordings.rates_codec import read_moment, read_rates, write_rates
+from ktui.adapters.recordings.rates_codec import apply_rates_delta, decode_rates, encode_rates
 from ktui.adapters.recordings.rates_state import RatesState
-from ktui.adapters.recordings.shown.views import ShownState, ShownWriter
+from ktui.adapters.recordings.shown.views import DerivedState, DerivedStateWriter
 from ktui.frozen import frozen
 
 
@@ -32,7 +32,7 @@ class SourceHealth:
 
 
 @frozen
-class Opening:
+class ChapterState:
     """The full recorded state at the start of a chapter."""
 
     at: float
@@ -40,23 +40,23 @@ class Opening:
     """The name of the cluster."""
     program: str
     """The version of ktui that wrote the chapter."""
-    memory: Memory
+    memory: ReducerCheckpoint
     rates: RatesState
     pulse: SourceHealth
-    shown: ShownState = field(default_factory=ShownState)
+    shown: DerivedState = field(default_factory=DerivedState)
     """The groups, connectors and problems. They are empty in recordings that predate their support."""
 
 
 @frozen
-class CaughtUp:
+class CatchUpStep:
     """The step that ends skimming. Its chapter state supplies the data that skimming skipped."""
 
     at: float
-    opening: Opening
+    opening: ChapterState
 
 
 @frozen
-class Batch:
+class EventsStep:
     """A step with a batch of cluster events that were reduced together."""
 
     at: float
@@ -66,7 +66,7 @@ class Batch:
 
 
 @frozen
-class RatesMoment:
+class RatesStep:
     """A step with new rates, encoded as a delta from the previous rates."""
 
     at: float
@@ -75,11 +75,11 @@ class RatesMoment:
 
     def apply(self, state: RatesState) -> None:
         """Apply the delta to `state`. Raises ProtocolError if it cannot be decoded."""
-        read_moment(state, self.written, self.blobs)
+        apply_rates_delta(state, self.written, self.blobs)
 
 
 @frozen
-class ShownMoment:
+class DerivedStep:
     """A step with changes to the groups, connectors and problems."""
 
     at: float
@@ -88,7 +88,7 @@ class ShownMoment:
 
 
 @frozen
-class HealthRecorded:
+class HealthStep:
     """A step with the connection health, recorded once per second."""
 
     at: float
@@ -96,46 +96,51 @@ class HealthRecorded:
 
 
 @frozen
-class Broken:
+class DataLossStep:
     """A step that marks lost data in a recording. The steps after it are valid again."""
 
     at: float
     sentence: str
 
 
-Step = Opening | CaughtUp | Batch | RatesMoment | ShownMoment | HealthRecorded | Broken
+Step = ChapterState | CatchUpStep | EventsStep | RatesStep | DerivedStep | HealthStep | DataLossStep
 
 
-def write_opening(
-    name: str, program: str, memory: Memory, rates: RatesView, pulse: SourceHealth, shown: ShownWriter
+def encode_chapter_state(
+    name: str,
+    program: str,
+    memory: ReducerCheckpoint,
+    rates: RatesSnapshot,
+    pulse: SourceHealth,
+    shown: DerivedStateWriter,
 ) -> bytes:
     """Encode the full cluster state as the payload of a STATE frame."""
     blobs: Blobs = []
-    events = [write_event(event, blobs) for event in memory.events]
+    events = [encode_event(event, blobs) for event in memory.events]
     document = {
         "name": name,
         "program": program,
         "events": events,
         "memory": to_plain(replace(memory, events=())),
-        "rates": None if rates is EMPTY_VIEW else write_rates(rates, blobs),
+        "rates": None if rates is EMPTY_RATES else encode_rates(rates, blobs),
         "pulse": to_plain(pulse),
         "shown": shown.encode_full(blobs),
     }
-    return join(document, blobs)
+    return pack_payload(document, blobs)
 
 
-def read_opening(at: float, payload: bytes) -> Opening:
+def decode_chapter_state(at: float, payload: bytes) -> ChapterState:
     """Decode the payload of a STATE frame. Raises ProtocolError if it is malformed."""
-    document, blobs = split(payload)
+    document, blobs = unpack_payload(payload)
     try:
-        events = [read_event(encoded, blobs) for encoded in document["events"]]
+        events = [decode_event(encoded, blobs) for encoded in document["events"]]
         known_events = tuple(event for event in events if event is not None)
-        memory = replace(from_plain(document["memory"], Memory), events=known_events)
-        rates = RatesState() if document["rates"] is None else read_rates(document["rates"], blobs)
+        memory = replace(from_plain(document["memory"], ReducerCheckpoint), events=known_events)
+        rates = RatesState() if document["rates"] is None else decode_rates(document["rates"], blobs)
         pulse = from_plain(document["pulse"], SourceHealth)
-        shown = ShownState()
+        shown = DerivedState()
         shown.apply_delta(document.get("shown", {}), blobs)
-        return Opening(at, str(document["name"]), str(document["program"]), memory, rates, pulse, shown)
+        return ChapterState(at, str(document["name"]), str(document["program"]), memory, rates, pulse, shown)
     except (TypeError, KeyError, AttributeError) as error:
         raise ProtocolError(f"cannot read the recorded cluster state: {error}") from error
 
@@ -152,14 +157,14 @@ class StepsWriter:
 
     def add_events(self, at: float, events: Sequence[ClusterEvent]) -> None:
         """Encode a batch of events and append it as a step."""
-        self.steps.append([at, "events", [write_event(event, self.blobs) for event in events]])
+        self.steps.append([at, "events", [encode_event(event, self.blobs) for event in events]])
 
     def add_rates(self, at: float, written: Any) -> None:
         """Append a rates delta that `write_moment` encoded into this writer's blobs."""
         self.steps.append([at, "rates", written])
 
     def add_shown(self, at: float, written: Any) -> None:
-        """Append a delta that a `ShownWriter` encoded into this writer's blobs."""
+        """Append a delta that a `DerivedStateWriter` encoded into this writer's blobs."""
         self.steps.append([at, "shown", written])
 
     def add_pulse(self, at: float, pulse: SourceHealth) -> None:
@@ -168,34 +173,34 @@ class StepsWriter:
 
     def payload(self) -> bytes:
         """Return the collected steps as the payload of a STEPS frame."""
-        return join(self.steps, self.blobs)
+        return pack_payload(self.steps, self.blobs)
 
 
-def read_batch(at: float, written: Any, blobs: Sequence[bytes]) -> Batch:
+def decode_events_step(at: float, written: Any, blobs: Sequence[bytes]) -> EventsStep:
     """Decode a batch of events, and count those of unknown types.
 
     Raises ProtocolError if an event is malformed.
     """
-    events = [read_event(encoded_event, blobs) for encoded_event in written]
+    events = [decode_event(encoded_event, blobs) for encoded_event in written]
     known = tuple(event for event in events if event is not None)
-    return Batch(at, known, len(events) - len(known))
+    return EventsStep(at, known, len(events) - len(known))
 
 
-def read_steps(payload: bytes) -> Iterator[Step]:
+def decode_steps(payload: bytes) -> Iterator[Step]:
     """Yield the steps in the payload of a STEPS frame, skipping those of unknown types.
 
     Raises ProtocolError if the payload is malformed.
     """
-    document, blobs = split(payload)
+    document, blobs = unpack_payload(payload)
     try:
         for at, kind, encoded in document:
             if kind == "events":
-                yield read_batch(float(at), encoded, blobs)
+                yield decode_events_step(float(at), encoded, blobs)
             elif kind == "rates":
-                yield RatesMoment(float(at), encoded, blobs)
+                yield RatesStep(float(at), encoded, blobs)
             elif kind == "shown":
-                yield ShownMoment(float(at), encoded, blobs)
+                yield DerivedStep(float(at), encoded, blobs)
             elif kind == "pulse":
-                yield HealthRecorded(float(at), from_plain(encoded, SourceHealth))
+                yield HealthStep(float(at), from_plain(encoded, SourceHealth))
     except (TypeError, ValueError, AttributeError) as error:
         raise ProtocolError(f"cannot read the recorded updates: {error}") from error

@@ -25,32 +25,38 @@ from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.recordings.payload import Blobs
 from ktui.adapters.recordings.plain import from_plain, to_plain
 from ktui.adapters.recordings.stored_names import EVENT_CLASSES, STORED_NAMES
-from ktui.adapters.recordings.tables import Tables, from_little_endian, little_endian, native, portable
+from ktui.adapters.recordings.tables import (
+    PortableTables,
+    from_little_endian,
+    from_portable,
+    little_endian,
+    to_portable,
+)
 
 ID_BYTES: Final = 16
 _SECRET_KEYWORDS: Final = ("password", "secret", "credential", "jaas", "token", "private.key", "ssl.key")
 """The value of a config whose name contains one of these is never recorded, even if a source reports it."""
 
 
-def write_event(event: ClusterEvent, blobs: Blobs) -> list[Any]:
+def encode_event(event: ClusterEvent, blobs: Blobs) -> list[Any]:
     """Encode an event as `[type name, fields]`, appending its bulk data to `blobs`."""
     name = STORED_NAMES[type(event)]
     if isinstance(event, TopicsReplaced):
         return [
             name,
-            {**to_plain(replace(event, topics=(), steps=())), "topics": write_topics(event.topics, blobs)},
+            {**to_plain(replace(event, topics=(), steps=())), "topics": encode_topics(event.topics, blobs)},
         ]
     if isinstance(event, LogDirsObserved):
-        sizes = write_sizes(event.replica_bytes, blobs)
+        sizes = encode_sizes(event.replica_bytes, blobs)
         return [name, {**to_plain(replace(event, replica_bytes={})), "replica_bytes": sizes}]
     if isinstance(event, SettingsChanged):
-        return [name, {"stamp": to_plain(event.stamp), "settings": write_settings(event.settings)}]
+        return [name, {"stamp": to_plain(event.stamp), "settings": encode_settings(event.settings)}]
     if isinstance(event, ConfigsChanged):
         event = replace(event, changes={key: _redact(key, value) for key, value in event.changes.items()})
     return [name, to_plain(event)]
 
 
-def read_event(written: Any, blobs: Sequence[bytes]) -> ClusterEvent | None:
+def decode_event(written: Any, blobs: Sequence[bytes]) -> ClusterEvent | None:
     """Decode an event, or return None if this version does not know its type.
 
     Raises ProtocolError if the event is malformed.
@@ -62,12 +68,12 @@ def read_event(written: Any, blobs: Sequence[bytes]) -> ClusterEvent | None:
             return None
         if event_class is TopicsReplaced:
             topics_event = from_plain({**fields, "topics": []}, TopicsReplaced)
-            return replace(topics_event, topics=read_topics(fields["topics"], blobs))
+            return replace(topics_event, topics=decode_topics(fields["topics"], blobs))
         if event_class is LogDirsObserved:
             log_dirs_event = from_plain({**fields, "replica_bytes": []}, LogDirsObserved)
-            return replace(log_dirs_event, replica_bytes=read_sizes(fields["replica_bytes"], blobs))
+            return replace(log_dirs_event, replica_bytes=decode_sizes(fields["replica_bytes"], blobs))
         if event_class is SettingsChanged:
-            return SettingsChanged(from_plain(fields["stamp"], Stamp), read_settings(fields["settings"]))
+            return SettingsChanged(from_plain(fields["stamp"], Stamp), decode_settings(fields["settings"]))
         return from_plain(fields, event_class)
     except (TypeError, ValueError, KeyError, IndexError) as error:
         raise ProtocolError(f"an event cannot be read: {error}") from error
@@ -79,9 +85,9 @@ def _redact(key: str, value: str | None) -> str | None:
     return SENSITIVE if value is not None and any(word in lowered for word in _SECRET_KEYWORDS) else value
 
 
-def write_topics(topics: Sequence[TopicState], blobs: Blobs) -> Any:
+def encode_topics(topics: Sequence[TopicState], blobs: Blobs) -> Any:
     """Encode topics, with names and flags as JSON lists, and IDs and partition columns as blobs."""
-    counts, sets, columns = portable([topic.table for topic in topics])
+    counts, sets, columns = to_portable([topic.table for topic in topics])
     blobs += [b"".join(topic.id or b"\0" * ID_BYTES for topic in topics), columns]
     return {
         "names": [topic.name for topic in topics],
@@ -98,9 +104,9 @@ def write_topics(topics: Sequence[TopicState], blobs: Blobs) -> Any:
     }
 
 
-def read_topics(written: Any, blobs: Sequence[bytes]) -> tuple[TopicState, ...]:
-    """Decode the output of `write_topics`. Raises ProtocolError if its parts do not match."""
-    tables = native(Tables(written["counts"], written["sets"], blobs[written["columns"]]))
+def decode_topics(written: Any, blobs: Sequence[bytes]) -> tuple[TopicState, ...]:
+    """Decode the output of `encode_topics`. Raises ProtocolError if its parts do not match."""
+    tables = from_portable(PortableTables(written["counts"], written["sets"], blobs[written["columns"]]))
     names, ids = written["names"], blobs[written["ids"]]
     if len(names) != len(tables) or len(ids) != ID_BYTES * len(names):
         raise ProtocolError("the topics do not match their partition tables")
@@ -119,7 +125,7 @@ def read_topics(written: Any, blobs: Sequence[bytes]) -> tuple[TopicState, ...]:
     )
 
 
-def write_settings(settings: Mapping[str, TopicSettings]) -> Any:
+def encode_settings(settings: Mapping[str, TopicSettings]) -> Any:
     """Encode topic settings as a list of distinct values and an index into it for each topic.
 
     This is compact because few topics have settings of their own.
@@ -129,14 +135,14 @@ def write_settings(settings: Mapping[str, TopicSettings]) -> Any:
     return {"names": list(settings), "which": indexes, "distinct": list(map(to_plain, positions))}
 
 
-def read_settings(written: Any) -> dict[str, TopicSettings]:
-    """Decode the output of `write_settings` into settings by topic name."""
+def decode_settings(written: Any) -> dict[str, TopicSettings]:
+    """Decode the output of `encode_settings` into settings by topic name."""
     distinct = [from_plain(encoded, TopicSettings) for encoded in written["distinct"]]
     pairs = zip(written["names"], written["which"], strict=True)
     return {name: distinct[index] for name, index in pairs}
 
 
-def write_sizes(sizes: Mapping[str, Mapping[int, int]], blobs: Blobs) -> Any:
+def encode_sizes(sizes: Mapping[str, Mapping[int, int]], blobs: Blobs) -> Any:
     """Encode partition sizes, with the topics as a JSON list, and the indexes and byte counts as two blobs."""
     indexes, values = array("i"), array("q")
     for topic_sizes in sizes.values():
@@ -150,8 +156,8 @@ def write_sizes(sizes: Mapping[str, Mapping[int, int]], blobs: Blobs) -> Any:
     }
 
 
-def read_sizes(written: Any, blobs: Sequence[bytes]) -> dict[str, dict[int, int]]:
-    """Decode the output of `write_sizes` into byte counts by topic and partition.
+def decode_sizes(written: Any, blobs: Sequence[bytes]) -> dict[str, dict[int, int]]:
+    """Decode the output of `encode_sizes` into byte counts by topic and partition.
 
     Raises ProtocolError if its parts do not match.
     """

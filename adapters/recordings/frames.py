@@ -39,7 +39,7 @@ _CRC: Final = struct.Struct("<I")
 _FRAME: Final = struct.Struct("<4sBB2xdQII")
 FILE_HEADER_BYTES: Final = _FILE.size + _CRC.size
 FRAME_HEADER_BYTES: Final = _FRAME.size + _CRC.size
-MOST_PAYLOAD_BYTES: Final = 1 << 30
+MAX_PAYLOAD_BYTES: Final = 1 << 30
 """The largest valid payload. The state of a million partitions takes about ten megabytes."""
 
 
@@ -89,7 +89,7 @@ def check_file_header(head: bytes, name: str) -> None:
         )
 
 
-def frame(
+def encode_frame(
     kind: FrameKind,
     at: float,
     payload: bytes,
@@ -105,7 +105,7 @@ def frame(
     return head + _CRC.pack(zlib.crc32(head)) + payload
 
 
-def frame_header(buffer: Buffer, offset: int = 0) -> FrameHeader | None:
+def parse_frame_header(buffer: Buffer, offset: int = 0) -> FrameHeader | None:
     """Parse the frame header at `offset`, or return None if it is missing or corrupt."""
     head = buffer[offset : offset + FRAME_HEADER_BYTES]
     if len(head) < FRAME_HEADER_BYTES:
@@ -113,12 +113,12 @@ def frame_header(buffer: Buffer, offset: int = 0) -> FrameHeader | None:
     marker, kind, flags, at, back, size, crc = _FRAME.unpack_from(head)
     if marker != MARKER or _CRC.unpack_from(head, _FRAME.size)[0] != zlib.crc32(head[: _FRAME.size]):
         return None
-    if kind not in FrameKind.__members__.values() or size > MOST_PAYLOAD_BYTES:
+    if kind not in FrameKind.__members__.values() or size > MAX_PAYLOAD_BYTES:
         return None
     return FrameHeader(FrameKind(kind), bool(flags & 1), at, back, size, crc, bool(flags & 2))
 
 
-def payload_of(buffer: Buffer, offset: int, header: FrameHeader) -> bytes | None:
+def read_payload(buffer: Buffer, offset: int, header: FrameHeader) -> bytes | None:
     """Return the compressed payload of the frame at `offset`, or None if it is truncated or corrupt."""
     start = offset + FRAME_HEADER_BYTES
     payload = buffer[start : start + header.size]

@@ -17,8 +17,8 @@ from ktui.adapters.recordings.frames import (
     FrameHeader,
     FrameKind,
     check_file_header,
-    frame_header,
-    payload_of,
+    parse_frame_header,
+    read_payload,
 )
 from ktui.frozen import frozen
 
@@ -66,7 +66,7 @@ def map_file(path: Path) -> Buffer:
         raise ConfigError(f"{path}: {error.strerror or error}") from error
 
 
-def find(buffer: Buffer, name: str) -> ChapterIndex:
+def build_index(buffer: Buffer, name: str) -> ChapterIndex:
     """Index the chapters by finding the last complete frame and walking back from chapter to chapter.
 
     Raises ConfigError if the buffer is not a recording or has no readable chapter.
@@ -97,7 +97,7 @@ def _find_previous_frame(buffer: Buffer, offset: int, header: FrameHeader) -> tu
     """
     position = offset - header.back
     if header.back and position >= FILE_HEADER_BYTES:
-        previous = frame_header(buffer, position)
+        previous = parse_frame_header(buffer, position)
         if previous is not None and previous.kind is FrameKind.STATE:
             return position, previous
     if not header.back or position < FILE_HEADER_BYTES:
@@ -112,7 +112,7 @@ def _find_last_valid_frame(buffer: Buffer, end: int) -> tuple[int, FrameHeader] 
     """
     position = end
     while (position := buffer.rfind(MARKER, FILE_HEADER_BYTES, position)) >= 0:
-        header = frame_header(buffer, position)
-        if header is not None and payload_of(buffer, position, header) is not None:
+        header = parse_frame_header(buffer, position)
+        if header is not None and read_payload(buffer, position, header) is not None:
             return position, header
     return None

@@ -18,10 +18,10 @@ from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import read_properties
-from ktui.adapters.metadata_log.decoding.batches import Damaged, LogBatch, batch_at
+from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError, LogBatch, read_batch_at
 from ktui.frozen import frozen
 
-FOLDER: Final = "__cluster_metadata-0"
+METADATA_DIR_NAME: Final = "__cluster_metadata-0"
 _SEGMENT: Final = re.compile(r"(\d{20})\.log")
 _CHECKPOINT: Final = re.compile(r"(\d{20})-(\d{10})\.checkpoint")
 _BATCH_PREFIX: Final = struct.Struct(">qi")
@@ -76,7 +76,7 @@ def find_files(folder: Path) -> MetadataFiles:
 
     Raises ConfigError if the directory is unreadable or contains no metadata log.
     """
-    subdirectory = folder / FOLDER
+    subdirectory = folder / METADATA_DIR_NAME
     log_dir = subdirectory if subdirectory.is_dir() else folder
     try:
         paths = sorted(path for path in log_dir.iterdir() if path.is_file())
@@ -101,7 +101,7 @@ def read_file(path: Path) -> bytes:
         raise ConfigError(f"{path}: {error.strerror or error}") from error
 
 
-def look_through(data: bytes, ends: set[int]) -> SegmentSpan:
+def scan_segment(data: bytes, ends: set[int]) -> SegmentSpan:
     """Scan a segment's batch headers for its offsets and timestamps, stopping at the first invalid header.
 
     Nothing but the headers is validated. `ends` lists the end offsets whose append times are wanted.
@@ -122,14 +122,14 @@ def look_through(data: bytes, ends: set[int]) -> SegmentSpan:
     return SegmentSpan(last_offset, first_at, last_at, marks)
 
 
-def batches_from(data: bytes, offset: int) -> Iterator[LogBatch]:
-    """Yield the complete batches that end at or after `offset`. Raises `Damaged` on invalid or truncated data."""
+def iter_batches(data: bytes, offset: int) -> Iterator[LogBatch]:
+    """Yield the complete batches that end at or after `offset`. Raises `CorruptLogBatchError` on invalid or truncated data."""
     position = 0
     while True:
-        batch, position = batch_at(data, position)
+        batch, position = read_batch_at(data, position)
         if batch is None:
             if position < len(data):
-                raise Damaged(position, "the last batch is truncated")
+                raise CorruptLogBatchError(position, "the last batch is truncated")
             return
         if batch.last_offset >= offset:
             yield batch

@@ -20,20 +20,20 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
-from ktui.adapters.cluster.reducer_memory import Memory
+from ktui.adapters.cluster.reducer_memory import ReducerCheckpoint
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.steps import at_once
-from ktui.adapters.metadata_log.decoding.batches import Damaged, LogBatch
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError, LogBatch
 from ktui.adapters.metadata_log.image import MetadataImage
-from ktui.adapters.recordings.documents import Batch, Broken, Opening, SourceHealth, Step
+from ktui.adapters.recordings.documents import ChapterState, DataLossStep, EventsStep, SourceHealth, Step
 from ktui.adapters.recordings.metadata_files import (
     Checkpoint,
     MetadataFiles,
     Segment,
-    batches_from,
     find_files,
-    look_through,
+    iter_batches,
     read_file,
+    scan_segment,
 )
 from ktui.adapters.recordings.rates_state import RatesState
 
@@ -48,7 +48,7 @@ class _StartPoint(NamedTuple):
     checkpoint: Checkpoint | None
 
 
-class MetadataFolder:
+class MetadataLogTape:
     """A tape that plays the segments and checkpoints in a KRaft metadata log directory.
 
     Raises ConfigError if the directory has no metadata log, or if no part of the log can be played.
@@ -119,7 +119,7 @@ class MetadataFolder:
         ends = {checkpoint.end_offset for checkpoint in files.checkpoints}
         marks: dict[int, float] = {}
         for segment in files.segments:
-            span = look_through(read_file(segment.path), ends)
+            span = scan_segment(read_file(segment.path), ends)
             if span.last_offset < 0:
                 continue
             self._first_at = self._first_at or span.first_at
@@ -144,7 +144,7 @@ class MetadataFolder:
         try:
             if start.checkpoint is not None:
                 _load_checkpoint(image, start.checkpoint)
-        except Damaged as damage:
+        except CorruptLogBatchError as damage:
             assert start.checkpoint is not None
             yield self._record_corruption(start.offset, start.at, f"{start.checkpoint.path.name}: {damage}")
             return start.offset
@@ -152,14 +152,16 @@ class MetadataFolder:
         at, offset = start.at, start.offset
         for segment in self._segments_from(offset):
             try:
-                for batch in batches_from(read_file(segment.path), offset):
+                for batch in iter_batches(read_file(segment.path), offset):
                     if batch.base_offset > offset:
-                        raise Damaged(0, f"offsets {offset:,} to {batch.base_offset - 1:,} are missing")
+                        raise CorruptLogBatchError(
+                            0, f"offsets {offset:,} to {batch.base_offset - 1:,} are missing"
+                        )
                     at, offset = max(at, batch.timestamp_ms / 1000), batch.last_offset + 1
                     events = image.apply_batch(batch, seen_at=at)
                     if events:
-                        yield Batch(at, events)
-            except Damaged as damage:
+                        yield EventsStep(at, events)
+            except CorruptLogBatchError as damage:
                 yield self._record_corruption(offset, at, f"{segment.path.name}: {damage}")
                 return offset
         return None
@@ -170,43 +172,43 @@ class MetadataFolder:
         first = max(0, bisect_right([segment.base_offset for segment in segments], offset) - 1)
         yield from segments[first:]
 
-    def _build_chapter_state(self, image: MetadataImage, start: _StartPoint) -> Opening:
+    def _build_chapter_state(self, image: MetadataImage, start: _StartPoint) -> ChapterState:
         """Build the initial state for a start point from a metadata image."""
         stamp = Stamp(SourceName.METADATA_LOG, start.at, start.at, start.offset - 1)
-        events = at_once(image.full_state_events(stamp))
+        events = run_steps_sync(image.full_state_events(stamp))
         identity = ClusterIdentified(stamp, self._files.cluster_id, None)
-        return Opening(
+        return ChapterState(
             start.at,
             self.name,
             PROGRAM,
-            Memory((*events, identity), taken_at=start.at),
+            ReducerCheckpoint((*events, identity), taken_at=start.at),
             RatesState(),
             SourceHealth(),
         )
 
-    def _record_corruption(self, offset: int, at: float, reason: str) -> Broken:
+    def _record_corruption(self, offset: int, at: float, reason: str) -> DataLossStep:
         """Record corruption at `offset`, and return the step that reports it."""
         timestamp = datetime.fromtimestamp(at, UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
         self._corruption[offset] = f"corrupt at offset {offset:,}, after {timestamp}: {reason}"
-        return Broken(
+        return DataLossStep(
             at, f"the metadata log is corrupt at offset {offset:,}; changes after {timestamp} are lost"
         )
 
 
 def _load_checkpoint(image: MetadataImage, checkpoint: Checkpoint) -> None:
-    """Load a checkpoint into `image`. Raises `Damaged` if the checkpoint is incomplete."""
+    """Load a checkpoint into `image`. Raises `CorruptLogBatchError` if the checkpoint is incomplete."""
     last: LogBatch | None = None
-    for last in batches_from(read_file(checkpoint.path), 0):
-        at_once(image.load_batch(last))
+    for last in iter_batches(read_file(checkpoint.path), 0):
+        run_steps_sync(image.load_batch(last))
     if last is None or not last.is_control:
-        raise Damaged(0, "the checkpoint is truncated")
+        raise CorruptLogBatchError(0, "the checkpoint is truncated")
 
 
 def _read_creation_time(checkpoint: Checkpoint) -> float | None:
     """Return the time at which a checkpoint was created, or None if it cannot be read."""
     try:
         return next(
-            (batch.timestamp_ms / 1000 for batch in batches_from(read_file(checkpoint.path), 0)), None
+            (batch.timestamp_ms / 1000 for batch in iter_batches(read_file(checkpoint.path), 0)), None
         )
-    except (Damaged, ConfigError):
+    except (CorruptLogBatchError, ConfigError):
         return None

@@ -18,14 +18,14 @@ from ktui.adapters.common.errors import ProtocolError
 Blobs = list[bytes]
 
 
-def join(document: Any, blobs: Sequence[bytes]) -> bytes:
+def pack_payload(document: Any, blobs: Sequence[bytes]) -> bytes:
     """Serialize a JSON document and its blobs into a frame payload."""
     text = json.dumps(document, separators=(",", ":")).encode()
     sizes = struct.pack(f"<{2 + len(blobs)}I", len(text), len(blobs), *map(len, blobs))
     return b"".join((sizes, text, *blobs))
 
 
-def split(payload: bytes) -> tuple[Any, list[bytes]]:
+def unpack_payload(payload: bytes) -> tuple[Any, list[bytes]]:
     """Split a frame payload into its JSON document and blobs. Raises ProtocolError if it is malformed."""
     try:
         text_size, blob_count = struct.unpack_from("<II", payload)
@@ -43,7 +43,7 @@ def split(payload: bytes) -> tuple[Any, list[bytes]]:
     return document, blobs
 
 
-def blob_putter(blobs: Blobs) -> Callable[[bytes], int]:
+def blob_appender(blobs: Blobs) -> Callable[[bytes], int]:
     """Return a function that appends a blob to `blobs` and returns its index."""
 
     def put(blob: bytes) -> int:

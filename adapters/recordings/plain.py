@@ -36,21 +36,21 @@ class Codec(NamedTuple):
 
 def to_plain(value: object, hint: object | None = None) -> Plain:
     """Convert a value to JSON-compatible data. Raises TypeError if its type cannot be recorded."""
-    return codec(type(value) if hint is None else hint).write(value)
+    return codec_for(type(value) if hint is None else hint).write(value)
 
 
 def from_plain(plain: Plain, hint: type[T]) -> T:
     """Build a value of type `hint` from JSON data. Raises ProtocolError if the data does not match the type."""
     kind: Any = hint
     try:
-        value: T = codec(kind).read(plain)
+        value: T = codec_for(kind).read(plain)
     except (TypeError, ValueError, KeyError, AttributeError, IndexError) as error:
         raise ProtocolError(f"not a {getattr(hint, '__name__', hint)}: {error}") from error
     return value
 
 
 @cache
-def codec(hint: Any) -> Codec:
+def codec_for(hint: Any) -> Codec:
     """Return the codec for a type hint. Raises TypeError if the type cannot be recorded."""
     if hint in _SCALARS or hint is type(None):
         return Codec(_identity, _scalar_decoder(hint))
@@ -60,9 +60,9 @@ def codec(hint: Any) -> Codec:
     if origin is tuple:
         return _tuple_codec(get_args(hint))
     if isinstance(origin, type) and issubclass(origin, Mapping):
-        return _mapping_codec(*map(codec, get_args(hint)))
+        return _mapping_codec(*map(codec_for, get_args(hint)))
     if isinstance(origin, type) and issubclass(origin, Sequence | Collection):
-        return _sequence_codec(codec(get_args(hint)[0]))
+        return _sequence_codec(codec_for(get_args(hint)[0]))
     if isinstance(hint, type) and issubclass(hint, Enum):
         return Codec(lambda value: value.value, cache(hint))
     if dataclasses.is_dataclass(hint):
@@ -99,7 +99,7 @@ def _union_codec(members: tuple[Any, ...]) -> Codec:
     """
     value_types = [member for member in members if member is not type(None)]
     if len(value_types) == 1:
-        inner = codec(value_types[0])
+        inner = codec_for(value_types[0])
         return Codec(
             lambda value: None if value is None else inner.write(value),
             lambda plain: None if plain is None else inner.read(plain),
@@ -109,7 +109,7 @@ def _union_codec(members: tuple[Any, ...]) -> Codec:
     if len(value_types) < len(members) or not all(map(dataclasses.is_dataclass, value_types)):
         raise TypeError(f"values of the union {members} cannot be recorded")
     names = {member: STORED_NAMES.get(member, member.__name__) for member in value_types}
-    codecs_by_name = {name: codec(member) for member, name in names.items()}
+    codecs_by_name = {name: codec_for(member) for member, name in names.items()}
     return Codec(
         lambda value: [names[type(value)], codecs_by_name[names[type(value)]].write(value)],
         lambda plain: codecs_by_name[plain[0]].read(plain[1]),
@@ -119,8 +119,8 @@ def _union_codec(members: tuple[Any, ...]) -> Codec:
 def _tuple_codec(members: tuple[Any, ...]) -> Codec:
     """Return the codec for a fixed-length or variable-length tuple with these type arguments."""
     if len(members) == 2 and members[1] is ...:
-        return _sequence_codec(codec(members[0]))
-    return _fixed_tuple_codec([codec(member) for member in members])
+        return _sequence_codec(codec_for(members[0]))
+    return _fixed_tuple_codec([codec_for(member) for member in members])
 
 
 def _fixed_tuple_codec(parts: Sequence[Codec]) -> Codec:
@@ -153,7 +153,7 @@ _BYTES: Final = Codec(lambda value: base64.b64encode(value).decode(), lambda pla
 def _field_codec(owner: type, name: str, hint: Any) -> Codec:
     """Return the codec for a field of `owner`. A bytes field can be encoded only if it is in `PORTABLE_BYTES`."""
     if hint not in (bytes, bytes | None):
-        return codec(hint)
+        return codec_for(hint)
     if (owner, name) not in PORTABLE_BYTES:
         return Codec(
             _rejecting_encoder(

@@ -14,32 +14,32 @@ from typing import Final, NamedTuple
 from ktui.adapters.cluster.events import Gap, SourceName, Stamp
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common.errors import ProtocolError
-from ktui.adapters.live.reducer import Reducer
-from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
 from ktui.adapters.recordings.documents import (
-    Batch,
-    Broken,
-    CaughtUp,
-    HealthRecorded,
-    Opening,
-    RatesMoment,
-    ShownMoment,
+    CatchUpStep,
+    ChapterState,
+    DataLossStep,
+    DerivedStep,
+    EventsStep,
+    HealthStep,
+    RatesStep,
     SourceHealth,
     Step,
 )
 from ktui.adapters.recordings.rates_state import RatesState
-from ktui.adapters.recordings.shown.views import ShownState
+from ktui.adapters.recordings.shown.views import DerivedState
 from ktui.adapters.recordings.skimming.skimmer import SKIPPED
 from ktui.adapters.recordings.tape import Tape
-from ktui.adapters.timeline.story import TimelineView
+from ktui.adapters.timeline.story import TimelineSnapshot
 from ktui.adapters.timeline.timeline import Timeline
 from ktui.aliases import method_aliases
 
-WARM_S: Final = 1_800.0
+HISTORY_S: Final = 1_800.0
 """The time before its target that a seek also plays, so that the timeline shows recent events."""
-NEAR_S: Final = 120.0
+SHORT_SEEK_S: Final = 120.0
 """The span that is played in full instead of skimmed, and that is searched first for the previous change."""
-HOLE_S: Final = 30.0
+MIN_GAP_S: Final = 30.0
 """The shortest gap in a recording that playback jumps over."""
 
 
@@ -56,7 +56,7 @@ class _ComparableState(NamedTuple):
 
     def troubles(self) -> frozenset[str]:
         """Return the keys of the recorded problems and of the problems found in the snapshot."""
-        return troubles(self.snapshot) | self.wrong
+        return problem_keys(self.snapshot) | self.wrong
 
 
 @method_aliases(hole_ends_at="gap_ends_at", look_for_problem="find_next_problem", recall="load_history")
@@ -66,15 +66,15 @@ class Player:
     def __init__(self, tape: Tape) -> None:
         """Start at the beginning of the tape. Raises AdapterError if nothing can be played."""
         self.tape = tape
-        self.reducer = Reducer()
+        self.reducer = TimelineReducer()
         self.pulse = SourceHealth()
         self._pulse_at = tape.begins_at
         self.at = tape.begins_at
         """The current playback time."""
-        self.shown = ShownState()
+        self.shown = DerivedState()
         """The groups, connectors and problems at the playback time."""
         self._rates = RatesState()
-        self._rates_snapshot: RatesView | None = EMPTY_VIEW
+        self._rates_snapshot: RatesSnapshot | None = EMPTY_RATES
         self._steps: Iterator[Step] = iter(())
         self._next: Step | None = None
         self._last_at = self.at
@@ -94,10 +94,10 @@ class Player:
     def snapshot(self) -> ClusterSnapshot:
         return self.reducer.snapshot
 
-    def rates(self) -> RatesView:
+    def rates(self) -> RatesSnapshot:
         """Return the current rates. The same object is returned until they change."""
         if self._rates_snapshot is None:
-            self._rates_snapshot = self._rates.view() if self._rates.at else EMPTY_VIEW
+            self._rates_snapshot = self._rates.view() if self._rates.at else EMPTY_RATES
         return self._rates_snapshot
 
     @property
@@ -108,7 +108,7 @@ class Player:
     @property
     def gap_ends_at(self) -> float | None:
         """Return the time at which the recording resumes if playback is at a long gap, or None otherwise."""
-        if self._next is None or self._next.at - max(self.at, self._last_at) < HOLE_S:
+        if self._next is None or self._next.at - max(self.at, self._last_at) < MIN_GAP_S:
             return None
         return self._next.at
 
@@ -121,7 +121,7 @@ class Player:
         recorded_s = self.pulse.silent_s
         return None if recorded_s is None else recorded_s + max(0.0, self.at - self._pulse_at)
 
-    def timeline(self) -> TimelineView:
+    def timeline(self) -> TimelineSnapshot:
         """Return the events since the chapter at which playback started.
 
         The same object is returned until there is a new event.
@@ -192,8 +192,10 @@ class Player:
         """
         at = min(max(at, self.tape.begins_at), self.tape.ends_at)
         target_chapter = self.tape.chapter_at(at)
-        history_chapter = self.tape.chapter_at(at - WARM_S)
-        is_far = at < self.at or history_chapter > self._last_at or target_chapter > self._last_at + NEAR_S
+        history_chapter = self.tape.chapter_at(at - HISTORY_S)
+        is_far = (
+            at < self.at or history_chapter > self._last_at or target_chapter > self._last_at + SHORT_SEEK_S
+        )
         if is_far and (
             with_past or history_chapter == target_chapter or not self._try_start_at(target_chapter)
         ):
@@ -213,12 +215,12 @@ class Player:
     def load_history(self) -> None:
         """Load the timeline events from before the current chapter, keeping the playback time."""
         at = self.at
-        self._start_at(self.tape.chapter_at(at - WARM_S), self.tape.chapter_at(at))
+        self._start_at(self.tape.chapter_at(at - HISTORY_S), self.tape.chapter_at(at))
         self.play_until(at)
 
     def step_back(self) -> bool:
         """Go back to the previous significant change, and return whether there was one."""
-        end, window_s = self.at, NEAR_S
+        end, window_s = self.at, SHORT_SEEK_S
         changed_at = self._find_last_change(end - window_s, end)
         while changed_at is None and end - window_s > self.tape.begins_at:
             window_s *= 2
@@ -262,7 +264,7 @@ class Player:
         self._steps = self.tape.steps(chapter_at, in_full_at)
         self._loss_reason, self._last_at, self.lacks_past = None, chapter_at, False
         self._next = next(self._steps, None)
-        while self._next is not None and not isinstance(self._next, Opening):
+        while self._next is not None and not isinstance(self._next, ChapterState):
             self._play_next_step()
         if self._next is None:
             raise ProtocolError(self.tape.damage or f"{self.tape.name} contains no readable data")
@@ -275,24 +277,24 @@ class Player:
         assert step is not None
         before_at, self._last_at = self._last_at, step.at
         match step:
-            case Opening():
+            case ChapterState():
                 self._load_chapter_state(step, None if is_first else before_at)
-            case CaughtUp(opening=opening):
+            case CatchUpStep(opening=opening):
                 self._catch_up(opening)
-            case Batch(events=events):
+            case EventsStep(events=events):
                 self.unknown += step.unknown
                 self.reducer.apply(events)
-            case RatesMoment():
+            case RatesStep():
                 self._apply_rates(step)
-            case ShownMoment():
+            case DerivedStep():
                 self._apply_derived(step)
-            case HealthRecorded(pulse=pulse):
+            case HealthStep(pulse=pulse):
                 self.pulse, self._pulse_at = pulse, step.at
-            case Broken(sentence=sentence):
+            case DataLossStep(sentence=sentence):
                 self._loss_reason = sentence
         self._flush_timeline()
         self._next = next(self._steps, None)
-        if isinstance(step, Batch) and isinstance(self._next, ShownMoment) and self._next.at == step.at:
+        if isinstance(step, EventsStep) and isinstance(self._next, DerivedStep) and self._next.at == step.at:
             self._play_next_step()  # never stop between events and the problems they cause
 
     def _flush_timeline(self) -> None:
@@ -301,7 +303,7 @@ class Player:
         if due is not None and due <= max(self.at, self._last_at):
             self.reducer.settle()
 
-    def _apply_rates(self, step: RatesMoment) -> None:
+    def _apply_rates(self, step: RatesStep) -> None:
         """Apply a rates delta. A decoding error is saved and reported as lost data."""
         try:
             step.apply(self._rates)
@@ -309,7 +311,7 @@ class Player:
             self._loss_reason = str(error)
         self._rates_snapshot = None
 
-    def _apply_derived(self, step: ShownMoment) -> None:
+    def _apply_derived(self, step: DerivedStep) -> None:
         """Apply changes to groups, connectors and problems. A decoding error is saved and reported as lost data."""
         before = self.shown.connectors().connectors
         try:
@@ -326,23 +328,23 @@ class Player:
             self.reducer.timeline.connectors_changed(Stamp(SourceName.POLL, at), connectors)
             self.reducer.settle()
 
-    def _catch_up(self, opening: Opening) -> None:
+    def _catch_up(self, opening: ChapterState) -> None:
         """Restore the data that skimming skipped from a chapter's full state."""
         memory = opening.memory
         snapshot = self.reducer.apply([event for event in memory.events if isinstance(event, SKIPPED)])
         self.reducer.snapshot = replace(snapshot, revision=memory.revision, taken_at=memory.taken_at)
         self._load_side_state(opening)
 
-    def _load_side_state(self, opening: Opening) -> None:
+    def _load_side_state(self, opening: ChapterState) -> None:
         """Load the rates, connection health, groups, connectors and problems from a chapter's state."""
         self._rates, self._rates_snapshot = opening.rates, None
         self.pulse, self._pulse_at = opening.pulse, opening.at
         self.shown = opening.shown
         self._report_connectors(opening.at)
 
-    def _load_chapter_state(self, opening: Opening, last_at: float | None) -> None:
+    def _load_chapter_state(self, opening: ChapterState, last_at: float | None) -> None:
         """Replace the replayed state with a chapter's state, and report any gap or lost data before it."""
-        self.reducer = Reducer.from_checkpoint(
+        self.reducer = TimelineReducer.from_checkpoint(
             opening.memory, Timeline(clock=lambda: max(self.at, self._last_at))
         )
         self._load_side_state(opening)
@@ -369,7 +371,7 @@ def is_change(before: ClusterSnapshot, after: ClusterSnapshot) -> bool:
     )
 
 
-def troubles(snapshot: ClusterSnapshot) -> frozenset[str]:
+def problem_keys(snapshot: ClusterSnapshot) -> frozenset[str]:
     """Return a key for each partition, broker or controller problem in a snapshot.
 
     A key stays the same for as long as its problem lasts.

@@ -6,7 +6,7 @@ from ktui.frozen import frozen
 
 
 @frozen
-class Playing:
+class PlaybackStatus:
     """The position, speed and state of a replay. Times are in seconds since the epoch."""
 
     at: float

@@ -9,25 +9,25 @@ from typing import Any, Final
 from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.exact import BrokerRates
-from ktui.adapters.rates.frames import TIERS, Filled, Frame, Wiped
-from ktui.adapters.rates.keys import CLUSTER, Whole
+from ktui.adapters.rates.frames import TIERS, RateFrame, SlotBackfill, SlotWipe
+from ktui.adapters.rates.keys import CLUSTER, ClusterKey
 from ktui.adapters.rates.meter import OwnTraffic
-from ktui.adapters.rates.slots import RatesSnapshot
-from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
-from ktui.adapters.recordings.payload import Blobs, blob_putter
+from ktui.adapters.rates.slots import SeriesSnapshot
+from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.recordings.payload import Blobs, blob_appender
 from ktui.adapters.recordings.plain import from_plain, to_plain
-from ktui.adapters.recordings.rates_state import Moments, RatesState
+from ktui.adapters.recordings.rates_state import RatesState, ReplayedHistory
 from ktui.adapters.recordings.tables import from_little_endian, little_endian
 
-Note = Filled | Wiped
+HistoryEdit = SlotBackfill | SlotWipe
 _CLUSTER_KEY: Final = "cluster"
 _TOPIC_MAPS: Final = ("quiet", "record_sizes")
 
 
-def write_rates(view: RatesView, blobs: Blobs) -> Any:
+def encode_rates(view: RatesSnapshot, blobs: Blobs) -> Any:
     """Encode a rates snapshot with its full history, appending the arrays to `blobs`."""
     return {
-        **_encode_header(view, EMPTY_VIEW),
+        **_encode_header(view, EMPTY_RATES),
         "topics": _encode_history(view.topics, blobs),
         "totals": _encode_history(view.totals, blobs),
         "partitions": [[name, _encode_samples(frames, blobs)] for name, frames in view.partitions.items()],
@@ -35,12 +35,12 @@ def write_rates(view: RatesView, blobs: Blobs) -> Any:
     }
 
 
-def read_rates(written: Any, blobs: Sequence[bytes]) -> RatesState:
-    """Decode the output of `write_rates`. Raises ProtocolError if it is malformed."""
+def decode_rates(written: Any, blobs: Sequence[bytes]) -> RatesState:
+    """Decode the output of `encode_rates`. Raises ProtocolError if it is malformed."""
     try:
         state = RatesState(
-            topics=Moments.from_snapshot(_decode_history(written["topics"], blobs)),
-            totals=Moments.from_snapshot(_decode_history(written["totals"], blobs)),
+            topics=ReplayedHistory.from_snapshot(_decode_history(written["topics"], blobs)),
+            totals=ReplayedHistory.from_snapshot(_decode_history(written["totals"], blobs)),
             partitions={name: _decode_samples(encoded, blobs) for name, encoded in written["partitions"]},
         )
         _apply_header(state, written)
@@ -50,8 +50,12 @@ def read_rates(written: Any, blobs: Sequence[bytes]) -> RatesState:
     return state
 
 
-def write_moment(
-    view: RatesView, before: RatesView, topic_notes: Iterable[Note], total_notes: Iterable[Note], blobs: Blobs
+def encode_rates_delta(
+    view: RatesSnapshot,
+    before: RatesSnapshot,
+    topic_notes: Iterable[HistoryEdit],
+    total_notes: Iterable[HistoryEdit],
+    blobs: Blobs,
 ) -> Any:
     """Encode the difference between the rates snapshots `before` and `view`.
 
@@ -73,8 +77,8 @@ def write_moment(
     }
 
 
-def read_moment(state: RatesState, written: Any, blobs: Sequence[bytes]) -> None:
-    """Advance `state` by a delta from `write_moment`. Raises ProtocolError if the delta is malformed."""
+def apply_rates_delta(state: RatesState, written: Any, blobs: Sequence[bytes]) -> None:
+    """Advance `state` by a delta from `encode_rates_delta`. Raises ProtocolError if the delta is malformed."""
     try:
         _apply_header(state, written)
         _apply_history_delta(state, state.topics, written["topics"], blobs)
@@ -90,7 +94,7 @@ def read_moment(state: RatesState, written: Any, blobs: Sequence[bytes]) -> None
 # Header fields
 
 
-def _encode_header(view: RatesView, before: RatesView) -> dict[str, Any]:
+def _encode_header(view: RatesSnapshot, before: RatesSnapshot) -> dict[str, Any]:
     """Encode the timing fields of `view`, and the cluster-wide fields that differ from `before`."""
     encoded: dict[str, Any] = {"at": view.at, "clock": view.clock, "period": view.active_period_s}
     encoded["own"] = None if view.own is None else list(view.own)
@@ -101,7 +105,7 @@ def _encode_header(view: RatesView, before: RatesView) -> dict[str, Any]:
     return encoded
 
 
-def _encode_totals_map(values: Mapping[int | Whole, float]) -> Any:
+def _encode_totals_map(values: Mapping[int | ClusterKey, float]) -> Any:
     """Encode values by broker ID or whole cluster as a list of pairs."""
     return [[_encode_key(key), value] for key, value in values.items()]
 
@@ -169,7 +173,7 @@ def _encode_key(key: Any) -> str | int:
     return encoded
 
 
-def _decode_totals_key(key: str | int) -> int | Whole:
+def _decode_totals_key(key: str | int) -> int | ClusterKey:
     """Decode a broker ID or the whole-cluster key."""
     return CLUSTER if key == _CLUSTER_KEY else int(key)
 
@@ -179,7 +183,7 @@ def _decode_slots(pairs: Iterable[Any], *, are_totals: bool) -> dict[Any, int]:
     return {_decode_totals_key(key) if are_totals else str(key): int(slot) for key, slot in pairs}
 
 
-def _encode_history(history: RatesSnapshot[Any], blobs: Blobs) -> Any:
+def _encode_history(history: SeriesSnapshot[Any], blobs: Blobs) -> Any:
     """Encode the slots, sample tiers and displayed values of a rate history."""
     return {
         "slots": [[_encode_key(key), slot] for key, slot in history.slots.items()],
@@ -189,16 +193,16 @@ def _encode_history(history: RatesSnapshot[Any], blobs: Blobs) -> Any:
     }
 
 
-def _decode_history(encoded: Any, blobs: Sequence[bytes]) -> RatesSnapshot[Any]:
+def _decode_history(encoded: Any, blobs: Sequence[bytes]) -> SeriesSnapshot[Any]:
     """Decode the output of `_encode_history`. Raises ProtocolError if it has the wrong number of tiers."""
     tiers = tuple(_decode_samples(tier, blobs) for tier in encoded["tiers"])
     if len(tiers) != len(TIERS):
         raise ProtocolError(f"rates have {len(tiers)} resolutions instead of {len(TIERS)}")
     slots = _decode_slots(encoded["slots"], are_totals=encoded["totals"])
-    return RatesSnapshot(slots, tiers, _read_array(encoded["shown"], blobs))
+    return SeriesSnapshot(slots, tiers, _read_array(encoded["shown"], blobs))
 
 
-def _encode_samples(frames: Sequence[Frame], blobs: Blobs) -> Any:
+def _encode_samples(frames: Sequence[RateFrame], blobs: Blobs) -> Any:
     """Encode samples as their sizes, a blob of timestamps and a blob of values."""
     values = array("f")
     for frame in frames:
@@ -211,7 +215,7 @@ def _encode_samples(frames: Sequence[Frame], blobs: Blobs) -> Any:
     ]
 
 
-def _decode_samples(encoded: Any, blobs: Sequence[bytes]) -> tuple[Frame, ...]:
+def _decode_samples(encoded: Any, blobs: Sequence[bytes]) -> tuple[RateFrame, ...]:
     """Decode the output of `_encode_samples`. Raises ProtocolError if its parts do not match."""
     sizes, timestamps, values = (
         encoded[0],
@@ -222,19 +226,21 @@ def _decode_samples(encoded: Any, blobs: Sequence[bytes]) -> tuple[Frame, ...]:
         raise ProtocolError("the rate timestamps do not match their values")
     frames, start = [], 0
     for index, size in enumerate(sizes):
-        frames.append(Frame(timestamps[2 * index], timestamps[2 * index + 1], values[start : start + size]))
+        frames.append(
+            RateFrame(timestamps[2 * index], timestamps[2 * index + 1], values[start : start + size])
+        )
         start += size
     return tuple(frames)
 
 
 def _encode_history_delta(
-    current: RatesSnapshot[Any], before: RatesSnapshot[Any], notes: Iterable[Note], blobs: Blobs
+    current: SeriesSnapshot[Any], before: SeriesSnapshot[Any], notes: Iterable[HistoryEdit], blobs: Blobs
 ) -> Any:
     """Encode the slots and newest values that differ between two rate histories, and the edits to earlier samples."""
     edits = list(notes)
     values = current.tiers[0][-1].values if current.tiers[0] else array("f")
     old = before.tiers[0][-1].values if before.tiers[0] else array("f")
-    touched = {note.slot for note in edits if isinstance(note, Wiped) and note.slot < len(values)}
+    touched = {note.slot for note in edits if isinstance(note, SlotWipe) and note.slot < len(values)}
     touched |= _changed_slots(values, old) | _changed_slots(current.shown, before.shown)
     slots = array("i", sorted(touched))
     has_same_slots = current.slots is before.slots
@@ -247,7 +253,7 @@ def _encode_history_delta(
         else [_encode_key(key) for key in before.slots if key not in current.slots],
         "notes": [list(note) for note in edits],
         "size": len(values),
-        "blobs": blob_putter(blobs)(little_endian(slots)),
+        "blobs": blob_appender(blobs)(little_endian(slots)),
         "values": _append_array(array("f", [values[slot] for slot in slots]), blobs),
         "shown": _append_array(array("f", [current.shown[slot] for slot in slots]), blobs),
     }
@@ -266,7 +272,7 @@ def _changed_slots(current: array[float], before: array[float]) -> set[int]:
 
 
 def _apply_history_delta(
-    state: RatesState, history: Moments[Any], encoded: Any, blobs: Sequence[bytes]
+    state: RatesState, history: ReplayedHistory[Any], encoded: Any, blobs: Sequence[bytes]
 ) -> None:
     """Apply the output of `_encode_history_delta` to a rate history, adding one sample."""
     if encoded["slots"] is not None:
@@ -274,7 +280,7 @@ def _apply_history_delta(
         removed = set(encoded["gone"])
         slots = {key: slot for key, slot in history.slots.items() if _encode_key(key) not in removed}
         history.set_slots({**slots, **_decode_slots(encoded["slots"], are_totals=are_totals)})
-    history.correct(Wiped(*note) if len(note) == 1 else Filled(*note) for note in encoded["notes"])
+    history.correct(SlotWipe(*note) if len(note) == 1 else SlotBackfill(*note) for note in encoded["notes"])
     slots_changed = from_little_endian("i", blobs[encoded["blobs"]])
     values, shown = _read_array(encoded["values"], blobs), _read_array(encoded["shown"], blobs)
     if slots_changed and not 0 <= min(slots_changed) <= max(slots_changed) < encoded["size"]:
@@ -285,7 +291,7 @@ def _apply_history_delta(
 
 def _append_array(values: array[Any], blobs: Blobs) -> int:
     """Append an array to `blobs` in little-endian byte order, and return the blob's index."""
-    return blob_putter(blobs)(little_endian(values))
+    return blob_appender(blobs)(little_endian(values))
 
 
 def _read_array(index: int, blobs: Sequence[bytes], typecode: str = "f") -> array[float]:

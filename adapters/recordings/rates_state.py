@@ -10,13 +10,13 @@ from typing import Generic, TypeVar
 
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.exact import BrokerRates
-from ktui.adapters.rates.frames import TIERS, Filled, Frame, Frames, Wiped, limits_for
-from ktui.adapters.rates.keys import Whole
+from ktui.adapters.rates.frames import TIERS, FrameHistory, RateFrame, SlotBackfill, SlotWipe, tier_limits
+from ktui.adapters.rates.keys import ClusterKey
 from ktui.adapters.rates.meter import OwnTraffic
-from ktui.adapters.rates.partition_history import MOMENTS
-from ktui.adapters.rates.slots import RatesSnapshot
+from ktui.adapters.rates.partition_history import MAX_FRAMES
+from ktui.adapters.rates.slots import SeriesSnapshot
 from ktui.adapters.rates.store import MEMORY_BYTES
-from ktui.adapters.rates.view import RatesView
+from ktui.adapters.rates.view import RatesSnapshot
 from ktui.aliases import method_aliases
 
 K = TypeVar("K")
@@ -24,28 +24,28 @@ K = TypeVar("K")
 
 @method_aliases(of="from_snapshot", picture="snapshot", rename="set_slots")
 @dataclass
-class Moments(Generic[K]):
+class ReplayedHistory(Generic[K]):
     """The replayed rate history of a set of topics or brokers, each of which has a slot in the sample arrays."""
 
     slots: Mapping[K, int] = field(default_factory=dict)
-    frames: Frames = field(default_factory=Frames)
+    frames: FrameHistory = field(default_factory=FrameHistory)
     now: array[float] = field(default_factory=lambda: array("f"))
     shown: array[float] = field(default_factory=lambda: array("f"))
 
     @classmethod
-    def from_snapshot(cls, picture: RatesSnapshot[K]) -> Moments[K]:
+    def from_snapshot(cls, picture: SeriesSnapshot[K]) -> ReplayedHistory[K]:
         """Create a history that continues from a snapshot and takes ownership of its samples."""
         newest = picture.tiers[0][-1].values[:] if picture.tiers[0] else array("f")
-        return cls(picture.slots, Frames.from_frames(picture.tiers), newest, picture.shown)
+        return cls(picture.slots, FrameHistory.from_frames(picture.tiers), newest, picture.shown)
 
     def set_slots(self, slots: Mapping[K, int]) -> None:
         """Replace the mapping from keys to slots."""
         self.slots = slots
 
-    def correct(self, notes: Iterable[Filled | Wiped]) -> None:
+    def correct(self, notes: Iterable[SlotBackfill | SlotWipe]) -> None:
         """Apply recorded edits to earlier samples, by filling in or clearing slots."""
         for note in notes:
-            if isinstance(note, Filled):
+            if isinstance(note, SlotBackfill):
                 self.frames.fill(*note)
             else:
                 self.frames.wipe(note.slot)
@@ -65,13 +65,13 @@ class Moments(Generic[K]):
         self.shown = self.shown[:]
         for slot, value, displayed in changed:
             self.now[slot], self.shown[slot] = value, displayed
-        limits = limits_for(TIERS, size, room)
-        for _ in self.frames.push(Frame(at, clock, self.now[:]), limits):
+        limits = tier_limits(TIERS, size, room)
+        for _ in self.frames.push(RateFrame(at, clock, self.now[:]), limits):
             pass
 
-    def snapshot(self) -> RatesSnapshot[K]:
+    def snapshot(self) -> SeriesSnapshot[K]:
         """Return a snapshot of the history."""
-        return RatesSnapshot(self.slots, self.frames.snapshot(), self.shown)
+        return SeriesSnapshot(self.slots, self.frames.snapshot(), self.shown)
 
 
 @method_aliases(room="history_budget_bytes")
@@ -87,12 +87,12 @@ class RatesState:
     shortened: str | None = None
     began: tuple[ActivityChange, ...] = ()
     stopped: tuple[ActivityChange, ...] = ()
-    topics: Moments[str] = field(default_factory=Moments)
-    totals: Moments[int | Whole] = field(default_factory=Moments)
-    partitions: Mapping[str, tuple[Frame, ...]] = field(default_factory=dict)
+    topics: ReplayedHistory[str] = field(default_factory=ReplayedHistory)
+    totals: ReplayedHistory[int | ClusterKey] = field(default_factory=ReplayedHistory)
+    partitions: Mapping[str, tuple[RateFrame, ...]] = field(default_factory=dict)
     quiet: Mapping[str, float] = field(default_factory=dict)
     record_sizes: Mapping[str, float] = field(default_factory=dict)
-    total_record_sizes: Mapping[int | Whole, float] = field(default_factory=dict)
+    total_record_sizes: Mapping[int | ClusterKey, float] = field(default_factory=dict)
     exact: Mapping[int, BrokerRates] = field(default_factory=dict)
 
     @property
@@ -108,14 +108,14 @@ class RatesState:
         other topics.
         """
         self.partitions = {
-            name: (*self.partitions.get(name, ())[-MOMENTS + 1 :], Frame(at, clock, partition_values))
+            name: (*self.partitions.get(name, ())[-MAX_FRAMES + 1 :], RateFrame(at, clock, partition_values))
             for name, partition_values in values.items()
         }
 
-    def view(self) -> RatesView:
+    def view(self) -> RatesSnapshot:
         """Return a snapshot of the rates with a new revision. The snapshot is safe to use from any thread."""
         self.revision += 1
-        return RatesView(
+        return RatesSnapshot(
             self.revision, self.at, self.clock, self.own, self.active_period_s, self.shortened,
             self.began, self.stopped, self.topics.snapshot(), self.totals.snapshot(), dict(self.partitions),
             self.quiet, self.record_sizes, self.total_record_sizes, self.exact,

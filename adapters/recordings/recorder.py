@@ -9,35 +9,35 @@ from typing import Final
 
 from ktui import __version__
 from ktui.adapters.cluster.events import ClusterEvent
-from ktui.adapters.common.errors import WrongCluster
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.live.reducer import Reducer
+from ktui.adapters.common.errors import WrongClusterError
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.rates.store import RateStore
-from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
-from ktui.adapters.recordings.documents import SourceHealth, StepsWriter, write_opening
-from ktui.adapters.recordings.rates_codec import write_moment
-from ktui.adapters.recordings.shown.views import ShownWriter
+from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.recordings.documents import SourceHealth, StepsWriter, encode_chapter_state
+from ktui.adapters.recordings.rates_codec import encode_rates_delta
+from ktui.adapters.recordings.shown.views import DerivedStateWriter
 from ktui.adapters.recordings.skimming.skimmer import Skimmer
-from ktui.adapters.recordings.writer import Store
+from ktui.adapters.recordings.writer import RecordingStore
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 log = logging.getLogger(__name__)
 
-FRAME_S: Final = 1.0
+FRAME_INTERVAL_S: Final = 1.0
 """The longest time before a recorded update reaches the file."""
-CHAPTER_LEAST_S: Final = 60.0
-CHAPTER_MOST_S: Final = 900.0
+MIN_CHAPTER_S: Final = 60.0
+MAX_CHAPTER_S: Final = 900.0
 SMALL_CHAPTER_S: Final = 240.0
 SMALL_STATE_BYTES: Final = 400_000
 """The state size up to which chapters are kept short, because a seek replays its chapter from the start."""
 CHAPTER_STATES: Final = 2
 """The length of a chapter as a multiple of its state's, so that states make up at most a third of a recording."""
-SYNC_S: Final = 15.0
+SYNC_INTERVAL_S: Final = 15.0
 
 
 @frozen
-class Progress:
+class RecorderProgress:
     """The size, chapter count and write status of a recording in progress."""
 
     bytes: int
@@ -74,9 +74,9 @@ class Recorder:
 
     def __init__(
         self,
-        file: Store,
+        file: RecordingStore,
         name: str,
-        reducer: Reducer,
+        reducer: TimelineReducer,
         store: RateStore,
         *,
         clock: Callable[[], float] = time.time,
@@ -88,8 +88,8 @@ class Recorder:
         for frames in self._frames:
             frames.drain_changes()
         self._pending = StepsWriter()
-        self._rates: RatesView = EMPTY_VIEW
-        self._shown = ShownWriter()
+        self._rates: RatesSnapshot = EMPTY_RATES
+        self._shown = DerivedStateWriter()
         self._skimmer = Skimmer()
         self._batch_at: float | None = None
         """The time of the last event batch, until the cluster state for that batch arrives."""
@@ -107,7 +107,7 @@ class Recorder:
             self._batch_at = self._clock()
             self._pending.add_events(self._batch_at, events)
 
-    def picture(self, picture: ClusterPicture) -> None:
+    def picture(self, picture: ClusterState) -> None:
         """Buffer the changes to groups, connectors and problems in a new cluster state.
 
         They get the same timestamp as the events that produced the state.
@@ -117,18 +117,18 @@ class Recorder:
         if delta and not self._needs_chapter:
             self._pending.add_shown(at, delta)
 
-    def rates(self, view: RatesView) -> None:
+    def rates(self, view: RatesSnapshot) -> None:
         """Buffer the difference between a new rates snapshot and the previous one."""
         edits = [frames.drain_changes() for frames in self._frames]
         if not self._needs_chapter:
-            delta = write_moment(view, self._rates, edits[0], edits[1], self._pending.blobs)
+            delta = encode_rates_delta(view, self._rates, edits[0], edits[1], self._pending.blobs)
             self._pending.add_rates(self._clock(), delta)
         self._rates = view
 
     def tick(self, pulse: SourceHealth) -> None:
         """Write the buffered steps as a frame, and start a new chapter if one is due.
 
-        Call this once per second. Write errors are reported in `progress`. Raises `WrongCluster` if the file is
+        Call this once per second. Write errors are reported in `progress`. Raises `WrongClusterError` if the file is
         a recording of another cluster.
         """
         now = self._clock()
@@ -152,8 +152,8 @@ class Recorder:
         file, age_s = self._file, now - self._chapter_at
         steps_bytes = file.chapter_bytes - file.state_bytes
         is_long = steps_bytes > CHAPTER_STATES * file.state_bytes or steps_bytes > file.limit_bytes / 8
-        max_age_s = SMALL_CHAPTER_S if file.state_bytes <= SMALL_STATE_BYTES else CHAPTER_MOST_S
-        return age_s >= max_age_s or (age_s >= CHAPTER_LEAST_S and is_long)
+        max_age_s = SMALL_CHAPTER_S if file.state_bytes <= SMALL_STATE_BYTES else MAX_CHAPTER_S
+        return age_s >= max_age_s or (age_s >= MIN_CHAPTER_S and is_long)
 
     def _begin_chapter(self, now: float, pulse: SourceHealth) -> None:
         """Free space and write the full state as a new chapter. Do nothing until the cluster has loaded."""
@@ -162,7 +162,7 @@ class Recorder:
             return
         self._check_cluster_id(reducer.snapshot.cluster_id)
         self._dropped += self._file.free_space(now)
-        payload = write_opening(
+        payload = encode_chapter_state(
             self._name, __version__, reducer.checkpoint(), self._rates, pulse, self._shown
         )
         self._file.begin_chapter(now, payload, begins_anew=self._begins_anew)
@@ -171,10 +171,10 @@ class Recorder:
         self._skimmer = Skimmer()
 
     def _check_cluster_id(self, cluster_id: str | None) -> None:
-        """Raise `WrongCluster` if the file already holds a recording of another cluster."""
+        """Raise `WrongClusterError` if the file already holds a recording of another cluster."""
         recorded_id = self._file.cluster_id
         if recorded_id is not None and cluster_id is not None and cluster_id != recorded_id:
-            raise WrongCluster(
+            raise WrongClusterError(
                 f"{self._file.path} is a recording of cluster {recorded_id}, not {cluster_id}; use another file"
             )
 
@@ -182,13 +182,13 @@ class Recorder:
         """Write the buffered steps as one frame, and sync the file if that is due."""
         pending, self._pending = self._pending, StepsWriter()
         self._file.add(now, pending.payload(), is_routine=self._skimmer.is_routine(pending.steps))
-        if now - self._synced_at >= SYNC_S:
+        if now - self._synced_at >= SYNC_INTERVAL_S:
             self._synced_at = now
             self._file.sync()
 
     @property
-    def progress(self) -> Progress:
-        return Progress(self._file.size, self._chapters, self._dropped, self._failed)
+    def progress(self) -> RecorderProgress:
+        return RecorderProgress(self._file.size, self._chapters, self._dropped, self._failed)
 
     def close(self) -> None:
         """Write the buffered steps and close the file. The file is valid even if this is never called."""

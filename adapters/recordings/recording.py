@@ -11,13 +11,20 @@ from typing import Final
 
 from ktui.adapters.cluster.events import ClusterIdentified
 from ktui.adapters.common.errors import ConfigError, ProtocolError
-from ktui.adapters.recordings.documents import Broken, CaughtUp, Opening, Step, read_opening, read_steps
-from ktui.adapters.recordings.frames import FRAME_HEADER_BYTES, FrameKind, frame_header, payload_of
-from ktui.adapters.recordings.index import Chapter, find, map_file
+from ktui.adapters.recordings.documents import (
+    CatchUpStep,
+    ChapterState,
+    DataLossStep,
+    Step,
+    decode_chapter_state,
+    decode_steps,
+)
+from ktui.adapters.recordings.frames import FRAME_HEADER_BYTES, FrameKind, parse_frame_header, read_payload
+from ktui.adapters.recordings.index import Chapter, build_index, map_file
 from ktui.adapters.recordings.skimming.skimmer import Skimmer
 from ktui.aliases import method_aliases
 
-MOST_RAW_BYTES: Final = 1 << 31
+MAX_DECOMPRESSED_BYTES: Final = 1 << 31
 
 
 @method_aliases(going_on="continue_steps", is_cut_short="is_truncated")
@@ -30,7 +37,7 @@ class Recording:
     def __init__(self, path: Path) -> None:
         self._buffer = map_file(path)
         self._path = path
-        self.index = find(self._buffer, str(path))
+        self.index = build_index(self._buffer, str(path))
         self._chapter_times = [chapter.at for chapter in self.index.chapters]
         self._corruption: dict[int, str] = {}
         """The corruption messages, by byte offset in the file."""
@@ -43,7 +50,7 @@ class Recording:
     def name(self) -> str:
         """Return the name of the recorded cluster. Raises ConfigError if no state can be read."""
         if self._name is None:
-            opening = next((s for s in self.steps(self.begins_at) if isinstance(s, Opening)), None)
+            opening = next((s for s in self.steps(self.begins_at) if isinstance(s, ChapterState)), None)
             if opening is None:
                 raise ConfigError(f"{self._path} contains no readable cluster state")
             self._name = opening.name
@@ -53,7 +60,7 @@ class Recording:
         """Return the cluster ID in the last chapter whose state can be read, or None if it is unknown."""
         for chapter in reversed(self.index.chapters):
             try:
-                events = self._read_chapter_state(chapter, MOST_RAW_BYTES).memory.events
+                events = self._read_chapter_state(chapter, MAX_DECOMPRESSED_BYTES).memory.events
             except (ProtocolError, zlib.error):
                 continue
             cluster_ids = (event.cluster_id for event in events if isinstance(event, ClusterIdentified))
@@ -118,18 +125,18 @@ class Recording:
         """Yield the steps of one chapter. Return True if data was lost, so that the next chapter must load its
         full state.
         """
-        header = frame_header(self._buffer, chapter.offset)
+        header = parse_frame_header(self._buffer, chapter.offset)
         if header is None:
             return True
         if needs_opening or chapter.at == in_full_at:
             try:
-                opening = self._read_chapter_state(chapter, MOST_RAW_BYTES)
+                opening = self._read_chapter_state(chapter, MAX_DECOMPRESSED_BYTES)
             except (ProtocolError, zlib.error) as error:
                 yield self._record_corruption(
                     chapter.offset, chapter.at, f"the chapter's state cannot be read ({error})"
                 )
                 return True
-            yield opening if needs_opening else CaughtUp(chapter.at, opening)
+            yield opening if needs_opening else CatchUpStep(chapter.at, opening)
         skimmer = Skimmer() if chapter.at < in_full_at else None
         return (
             yield from self._frame_steps(
@@ -143,14 +150,14 @@ class Recording:
         """Yield the steps in the frames between two byte offsets, and return whether data was lost."""
         stream = zlib.decompressobj()
         while position < end:
-            header = frame_header(self._buffer, position)
-            payload = payload_of(self._buffer, position, header) if header is not None else None
+            header = parse_frame_header(self._buffer, position)
+            payload = read_payload(self._buffer, position, header) if header is not None else None
             if header is None or payload is None or header.kind is not FrameKind.STEPS:
                 yield self._record_corruption(position, at, "a frame is corrupt")
                 return True
             try:
-                raw = stream.decompress(payload, MOST_RAW_BYTES)
-                yield from read_steps(raw) if skimmer is None else skimmer.skim_frame(header, raw)
+                raw = stream.decompress(payload, MAX_DECOMPRESSED_BYTES)
+                yield from decode_steps(raw) if skimmer is None else skimmer.skim_frame(header, raw)
             except (ProtocolError, zlib.error) as error:
                 yield self._record_corruption(position, at, str(error))
                 return True
@@ -158,16 +165,18 @@ class Recording:
         yield from () if skimmer is None else skimmer.flush()
         return False
 
-    def _read_chapter_state(self, chapter: Chapter, max_bytes: int) -> Opening:
+    def _read_chapter_state(self, chapter: Chapter, max_bytes: int) -> ChapterState:
         """Decompress and decode a chapter's state. Raises ProtocolError or zlib.error if it is corrupt."""
-        header = frame_header(self._buffer, chapter.offset)
-        payload = None if header is None else payload_of(self._buffer, chapter.offset, header)
+        header = parse_frame_header(self._buffer, chapter.offset)
+        payload = None if header is None else read_payload(self._buffer, chapter.offset, header)
         if payload is None:
             raise ProtocolError("the frame is corrupt")
-        return read_opening(chapter.at, zlib.decompressobj().decompress(payload, max_bytes))
+        return decode_chapter_state(chapter.at, zlib.decompressobj().decompress(payload, max_bytes))
 
-    def _record_corruption(self, position: int, at: float, reason: str) -> Broken:
+    def _record_corruption(self, position: int, at: float, reason: str) -> DataLossStep:
         """Record corruption at a byte offset, and return the step that reports it."""
         timestamp = datetime.fromtimestamp(at, UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
         self._corruption[position] = f"corrupt at byte {position}, after {timestamp}: {reason}"
-        return Broken(at, f"the recording is corrupt at byte {position}; changes after {timestamp} are lost")
+        return DataLossStep(
+            at, f"the recording is corrupt at byte {position}; changes after {timestamp} are lost"
+        )

@@ -13,24 +13,24 @@ from typing import TYPE_CHECKING, Final, TypeVar
 
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.common.yield_to_screen import ScreenPriority
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView, Wanted
-from ktui.adapters.live.picture import ClusterPicture, OnPicture, prepared
-from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.groups.view import EMPTY_GROUPS, GroupInterest, GroupsSnapshot
+from ktui.adapters.live.picture import ClusterState, StateCallback, precompute_totals
+from ktui.adapters.live.problems import ProblemDetector
 from ktui.adapters.recordings.player import Player
-from ktui.adapters.recordings.playing import Playing
-from ktui.adapters.recordings.shown.in_sight import readers_of
+from ktui.adapters.recordings.playing import PlaybackStatus
+from ktui.adapters.recordings.shown.in_sight import recorded_topic_consumers
 from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 log = logging.getLogger(__name__)
 
 T = TypeVar("T")
 TICK_S: Final = 0.05
-LEAST_SPEED: Final = 0.25
-MOST_SPEED: Final = 1_024.0
-LATE_S: Final = 0.25
+MIN_SPEED: Final = 0.25
+MAX_SPEED: Final = 1_024.0
+MAX_TICK_S: Final = 0.25
 """The most time that is played per tick. A longer delay means that the machine slept or a step was slow."""
 
 
@@ -55,23 +55,23 @@ class ReplayFeed:
         self._commands: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
         self._thread: threading.Thread | None = None
         self.screen = ScreenPriority()
-        self._on_state: OnPicture = lambda picture: None
+        self._on_state: StateCallback = lambda picture: None
         self._notify: Callable[[str], None] = lambda message: None
-        self._published_state = ClusterPicture()
-        self._problems = ProblemWatch()
+        self._published_state = ClusterState()
+        self._problems = ProblemDetector()
         self._selected_topic: str | None = None
-        self._groups: tuple[GroupsView, str | None, GroupsView] = (EMPTY_GROUPS, None, EMPTY_GROUPS)
+        self._groups: tuple[GroupsSnapshot, str | None, GroupsSnapshot] = (EMPTY_GROUPS, None, EMPTY_GROUPS)
         """A cache of the recorded groups, a topic, and the same groups with that topic's consumers added."""
         self._published_status: tuple[object, ...] = ()
         """The playback status that was last published."""
         self._silent_s = player.silent_s
         tape = player.tape
-        self._playing = Playing(player.at, tape.begins_at, tape.ends_at, speed, is_running)
+        self._playing = PlaybackStatus(player.at, tape.begins_at, tape.ends_at, speed, is_running)
         self._status_updated_at = time.monotonic()
 
     # Feed interface
 
-    def start(self, on_picture: OnPicture, say: Callable[[str], None] = lambda message: None) -> None:
+    def start(self, on_picture: StateCallback, say: Callable[[str], None] = lambda message: None) -> None:
         """Start the playback thread.
 
         That thread calls `on_picture` with each new cluster state, and `say` with messages about playback
@@ -119,13 +119,13 @@ class ReplayFeed:
         """Return the polling interval that was recorded at the playback time."""
         return self._player.pulse.period_s
 
-    def look_at_groups(self, wanted: Wanted) -> None:
+    def look_at_groups(self, wanted: GroupInterest) -> None:
         """Select the topic whose consumer groups are looked up. All recorded group data is already loaded."""
         if wanted.topic != self._selected_topic:
             self._selected_topic = wanted.topic
             self._commands.put(lambda: None)
 
-    def submit(self, work: Callable[[Cluster], Awaitable[T]]) -> Future[T]:
+    def submit(self, work: Callable[[LiveCluster], Awaitable[T]]) -> Future[T]:
         """Return a future that has failed with NoResponseError, because a recording cannot serve requests."""
         failed: Future[T] = Future()
         failed.set_exception(NoResponseError("not available in a replay, because this data was not recorded"))
@@ -134,7 +134,7 @@ class ReplayFeed:
     # Playback controls
 
     @property
-    def playing(self) -> Playing:
+    def playing(self) -> PlaybackStatus:
         """Return the playback status as of the last tick."""
         return self._playing
 
@@ -143,7 +143,7 @@ class ReplayFeed:
         status = self._playing
         if not status.is_running:
             return status.at
-        elapsed_s = min(time.monotonic() - self._status_updated_at, LATE_S)
+        elapsed_s = min(time.monotonic() - self._status_updated_at, MAX_TICK_S)
         return min(status.at + elapsed_s * status.speed, status.ends_at)
 
     def toggle(self) -> None:
@@ -152,7 +152,7 @@ class ReplayFeed:
 
     def scale_speed(self, factor: float) -> float:
         """Multiply the playback speed by `factor`, within the limits, and return the new speed."""
-        speed = min(MOST_SPEED, max(LEAST_SPEED, self._playing.speed * factor))
+        speed = min(MAX_SPEED, max(MIN_SPEED, self._playing.speed * factor))
         self._commands.put(lambda: self._update_status(speed=speed))
         return speed
 
@@ -227,7 +227,7 @@ class ReplayFeed:
             return
         if not status.is_running:
             return
-        elapsed_s = min(time.monotonic() - self._status_updated_at, LATE_S)
+        elapsed_s = min(time.monotonic() - self._status_updated_at, MAX_TICK_S)
         gap_ends_at = self._player.gap_ends_at
         self._player.play_until(gap_ends_at or status.at + elapsed_s * status.speed)
         if self._player.is_at_end and self._player.at >= status.ends_at:
@@ -269,7 +269,7 @@ class ReplayFeed:
     def _update_status(self, **changed: bool | float) -> None:
         """Rebuild the playback status from the player's position and the given field values."""
         status = self._playing
-        self._playing = Playing(
+        self._playing = PlaybackStatus(
             self._player.at,
             status.begins_at,
             status.ends_at,
@@ -280,13 +280,13 @@ class ReplayFeed:
         )
         self._status_updated_at = time.monotonic()
 
-    def _groups_with_consumers(self) -> GroupsView:
+    def _groups_with_consumers(self) -> GroupsSnapshot:
         """Return the recorded groups, with the consumer groups of the selected topic added."""
         groups, topic = self._player.shown.groups(), self._selected_topic
         if topic is None or groups is EMPTY_GROUPS:
             return groups
         if (groups, topic) != self._groups[:2]:
-            self._groups = (groups, topic, replace(groups, readers=readers_of(topic, groups)))
+            self._groups = (groups, topic, replace(groups, readers=recorded_topic_consumers(topic, groups)))
         return self._groups[2]
 
     def _publish(self) -> None:
@@ -296,10 +296,10 @@ class ReplayFeed:
         self._silent_s = player.silent_s
         snapshot, connectors = player.snapshot, player.shown.connectors()
         problems = player.shown.problems() or self._problems.check(snapshot, now=snapshot.taken_at)
-        state = ClusterPicture(
+        state = ClusterState(
             snapshot, player.rates(), self._groups_with_consumers(), player.timeline(), connectors, problems
         )
         header = (int(playing.at), replace(playing, at=0.0))
         if header != self._published_status or not state.is_same(self._published_state):
             self._published_status, self._published_state = header, state
-            self._on_state(prepared(state))
+            self._on_state(precompute_totals(state))

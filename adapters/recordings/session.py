@@ -13,23 +13,25 @@ from typing import Final
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.errors import NoResponseError, WrongCluster
-from ktui.adapters.groups.view import EMPTY_GROUPS, NOTHING
-from ktui.adapters.live.connect import Cluster, make_cluster
+from ktui.adapters.common.errors import NoResponseError, WrongClusterError
+from ktui.adapters.groups.view import EMPTY_GROUPS, NO_INTEREST
+from ktui.adapters.live.connect import LiveCluster, make_cluster
 from ktui.adapters.recordings.documents import SourceHealth
-from ktui.adapters.recordings.recorder import FRAME_S, Progress, Recorder
-from ktui.adapters.recordings.shown.in_sight import chosen
-from ktui.adapters.recordings.writer import Store
+from ktui.adapters.recordings.recorder import FRAME_INTERVAL_S, Recorder, RecorderProgress
+from ktui.adapters.recordings.shown.in_sight import select_groups
+from ktui.adapters.recordings.writer import RecordingStore
 
 PINNED_PARTITIONS: Final = 500
 """The maximum number of partitions whose individual rates are recorded. Topic rates are always recorded."""
-LOOK_S: Final = 0.1
+POLL_INTERVAL_S: Final = 0.1
 
 
-class Session:
+class RecordingSession:
     """A session that records a running cluster until it is finished. Use it on the cluster's event loop."""
 
-    def __init__(self, cluster: Cluster, file: Store, name: str, *, chooses_groups: bool = True) -> None:
+    def __init__(
+        self, cluster: LiveCluster, file: RecordingStore, name: str, *, chooses_groups: bool = True
+    ) -> None:
         """Start listening to the cluster. Clear `chooses_groups` if the caller selects the visible groups itself."""
         self._cluster = cluster
         self._recorder = Recorder(file, name, cluster.pictures.reducer, cluster.poll.rates.store)
@@ -37,7 +39,7 @@ class Session:
         self._recorder.picture(cluster.pictures.picture)
         self._pinned: TopicMap | None = None
         self._chooses_groups = chooses_groups
-        self._groups, self._wanted = EMPTY_GROUPS, NOTHING
+        self._groups, self._wanted = EMPTY_GROUPS, NO_INTEREST
         file.announce(name)
 
     @property
@@ -46,7 +48,7 @@ class Session:
         return self._cluster.pictures.snapshot()
 
     @property
-    def progress(self) -> Progress:
+    def progress(self) -> RecorderProgress:
         return self._recorder.progress
 
     @property
@@ -67,9 +69,9 @@ class Session:
         try:
             async with asyncio.timeout(self._cluster.target.timeout_s):
                 while not self.snapshot.brokers_loaded:
-                    if isinstance(error := self._cluster.poll.last_error(), WrongCluster):
+                    if isinstance(error := self._cluster.poll.last_error(), WrongClusterError):
                         raise error
-                    await asyncio.sleep(LOOK_S)
+                    await asyncio.sleep(POLL_INTERVAL_S)
         except TimeoutError:
             timeout_error = NoResponseError(f"no response within {self._cluster.target.timeout_s:g} s")
             raise self._cluster.poll.last_error() or timeout_error from None
@@ -77,7 +79,7 @@ class Session:
     async def record(self, on_second: Callable[[], None], *, until: float | None = None) -> None:
         """Write one frame per second until the `time.monotonic()` value `until`, or forever if it is None.
 
-        Raises `WrongCluster` if the file is a recording of another cluster.
+        Raises `WrongClusterError` if the file is a recording of another cluster.
         """
         due = time.monotonic()
         while until is None or time.monotonic() < until:
@@ -86,7 +88,7 @@ class Session:
             self._choose_groups()
             self._recorder.tick(self._source_health())
             on_second()
-            due = max(due + FRAME_S, time.monotonic())
+            due = max(due + FRAME_INTERVAL_S, time.monotonic())
             await asyncio.sleep(due - time.monotonic())
 
     async def _wait_for_reducer(self) -> None:
@@ -100,7 +102,7 @@ class Session:
         picture = self._cluster.pictures.picture
         if not self._chooses_groups or picture.groups is self._groups:
             return
-        self._groups, wanted = picture.groups, chosen(picture.groups, picture.problems)
+        self._groups, wanted = picture.groups, select_groups(picture.groups, picture.problems)
         if wanted != self._wanted:
             self._wanted = wanted
             self._cluster.groups.set_interest(wanted)
@@ -131,13 +133,16 @@ class Session:
 
 
 async def record_into(
-    cluster: Cluster, store: Store, name: str, on_second: Callable[[Progress], None] = lambda progress: None
+    cluster: LiveCluster,
+    store: RecordingStore,
+    name: str,
+    on_second: Callable[[RecorderProgress], None] = lambda progress: None,
 ) -> None:
     """Record a cluster to `store` until cancelled, then close the store.
 
     The caller runs the cluster and selects the visible groups.
     """
-    session = Session(cluster, store, name, chooses_groups=False)
+    session = RecordingSession(cluster, store, name, chooses_groups=False)
     try:
         await session.record(lambda: on_second(session.progress))
     finally:
@@ -146,10 +151,12 @@ async def record_into(
 
 
 @asynccontextmanager
-async def recording_session(target: ConnectionConfig, file: Store, name: str) -> AsyncIterator[Session]:
+async def recording_session(
+    target: ConnectionConfig, file: RecordingStore, name: str
+) -> AsyncIterator[RecordingSession]:
     """Start a cluster's sources and yield a session that records them. Always flush and close on exit."""
     cluster = make_cluster(target, follows_replacement=True)
-    session = Session(cluster, file, name)
+    session = RecordingSession(cluster, file, name)
     sources = asyncio.create_task(cluster.run(with_groups=True, with_connectors=True))
     try:
         yield session

@@ -10,15 +10,15 @@ from array import array
 from collections.abc import Iterable, Sequence
 from typing import Any, Final, NamedTuple
 
-from ktui.adapters.cluster.partitions import Column, column, count, pack
-from ktui.adapters.cluster.replica_sets import number_of, replicas_of
+from ktui.adapters.cluster.partitions import Column, column, count_partitions, pack_table
+from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas
 from ktui.adapters.common.errors import ProtocolError
 
-SETS: Final = frozenset({Column.REPLICAS, Column.ISR, Column.OFFLINE})
+REPLICA_SET_COLUMNS: Final = frozenset({Column.REPLICAS, Column.ISR, Column.OFFLINE})
 _INT_BYTES: Final = array("i").itemsize
 
 
-class Tables(NamedTuple):
+class PortableTables(NamedTuple):
     """A sequence of partition tables in process-independent form."""
 
     counts: list[int]
@@ -29,7 +29,7 @@ class Tables(NamedTuple):
     """The columns in order, each spanning all tables, as little-endian int32 values."""
 
 
-def portable(tables: Sequence[bytes]) -> Tables:
+def to_portable(tables: Sequence[bytes]) -> PortableTables:
     """Convert this process's partition tables to the portable form."""
     indexes: dict[int, int] = {}
     columns: list[bytes] = []
@@ -37,24 +37,24 @@ def portable(tables: Sequence[bytes]) -> Tables:
         values = array("i")
         for table in tables:
             values.frombytes(column(table, column_id).cast("B"))
-        if column_id in SETS:
+        if column_id in REPLICA_SET_COLUMNS:
             values = array("i", [indexes.setdefault(number, len(indexes)) for number in values])
         columns.append(little_endian(values))
-    sets = [list(replicas_of(number)) for number in indexes]
-    return Tables([count(table) for table in tables], sets, b"".join(columns))
+    sets = [list(lookup_replicas(number)) for number in indexes]
+    return PortableTables([count_partitions(table) for table in tables], sets, b"".join(columns))
 
 
-def native(tables: Tables) -> list[bytes]:
+def from_portable(tables: PortableTables) -> list[bytes]:
     """Convert portable tables to this process's partition tables. Raises ProtocolError if they are inconsistent."""
     total = sum(tables.counts)
     if len(tables.columns) != total * _INT_BYTES * len(Column) or min(tables.counts, default=0) < 0:
         raise ProtocolError("a table has columns of the wrong length")
-    numbers = [number_of(members) for members in tables.sets]
+    numbers = [intern_replicas(members) for members in tables.sets]
     columns: list[array[int]] = []
     for column_id in Column:
         size = total * _INT_BYTES
         values = from_little_endian("i", tables.columns[column_id * size : (column_id + 1) * size])
-        if column_id in SETS:
+        if column_id in REPLICA_SET_COLUMNS:
             values = _resolve_replica_sets(values, numbers)
         columns.append(values)
     return list(_split_tables(columns, tables.counts))
@@ -71,7 +71,7 @@ def _split_tables(columns: Sequence[array[int]], counts: Sequence[int]) -> Itera
     """Split the joined columns into one packed table per topic."""
     start = 0
     for rows in counts:
-        yield pack([values[start : start + rows] for values in columns])
+        yield pack_table([values[start : start + rows] for values in columns])
         start += rows
 
 

@@ -36,6 +36,6 @@ class Tape(Protocol):
         """Yield all steps from the chapter that starts at `chapter_at`, beginning with an `Opening`.
 
         `in_full_at` is the start of a later chapter. Before that chapter, a tape may yield only the steps that
-        the timeline needs, followed by a `CaughtUp`. Raises AdapterError if not even an initial state can be
+        the timeline needs, followed by a `CatchUpStep`. Raises AdapterError if not even an initial state can be
         read.
         """

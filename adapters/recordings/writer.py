@@ -11,18 +11,18 @@ from pathlib import Path
 from typing import BinaryIO, Final, Protocol
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, FrameKind, file_header, frame
+from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, FrameKind, encode_frame, file_header
 from ktui.adapters.recordings.index import ChapterIndex
 from ktui.adapters.recordings.recording import Recording
 from ktui.aliases import method_aliases
 
-LEVEL: Final = 6
-KEPT_PART: Final = 0.75
+COMPRESSION_LEVEL: Final = 6
+RETAINED_FRACTION: Final = 0.75
 """The fraction of the size limit that is retained when the oldest chapters are dropped."""
 
 
 @method_aliases(make_room="free_space")
-class Store(Protocol):
+class RecordingStore(Protocol):
     """The destination of a recorder: a file or a directory of files. Failed writes raise OSError."""
 
     path: Path
@@ -86,7 +86,7 @@ class RecordingFile:
         self._file = self._open_and_lock()
         self._chapters: list[int] = []
         """The byte offsets at which the chapters start."""
-        self._stream = zlib.compressobj(LEVEL)
+        self._stream = zlib.compressobj(COMPRESSION_LEVEL)
         self.chapter_bytes = 0
         self.state_bytes = 0
         """The size of the last chapter's state. `chapter_bytes` is the size of that whole chapter."""
@@ -154,11 +154,11 @@ class RecordingFile:
 
     def begin_chapter(self, at: float, payload: bytes, *, begins_anew: bool) -> None:
         """Write the STATE frame on which the following steps build. On OSError, the file is left unchanged."""
-        self._stream = zlib.compressobj(LEVEL)
+        self._stream = zlib.compressobj(COMPRESSION_LEVEL)
         start = self.size
         back = start - self._chapters[-1] if self._chapters else 0
-        data = zlib.compress(payload, LEVEL if len(payload) < 1 << 20 else 1)
-        self._append(frame(FrameKind.STATE, at, data, back=back, begins_anew=begins_anew))
+        data = zlib.compress(payload, COMPRESSION_LEVEL if len(payload) < 1 << 20 else 1)
+        self._append(encode_frame(FrameKind.STATE, at, data, back=back, begins_anew=begins_anew))
         self._chapters.append(start)
         self.chapter_bytes = self.state_bytes = self.size - start
         os.fsync(self._file.fileno())
@@ -166,7 +166,7 @@ class RecordingFile:
     def add(self, at: float, payload: bytes, *, is_routine: bool = False) -> None:
         """Append a STEPS frame. On OSError, the file is left unchanged, but a new chapter must start next."""
         data = self._stream.compress(payload) + self._stream.flush(zlib.Z_SYNC_FLUSH)
-        frame_bytes = frame(
+        frame_bytes = encode_frame(
             FrameKind.STEPS, at, data, back=self.size - self._chapters[-1], is_routine=is_routine
         )
         self._append(frame_bytes)
@@ -223,7 +223,7 @@ class RecordingFile:
         """Return the offset of the oldest chapter to retain when the file is trimmed. The last chapter is
         always retained.
         """
-        budget_bytes = self.limit_bytes * KEPT_PART
+        budget_bytes = self.limit_bytes * RETAINED_FRACTION
         candidates = (offset for offset in self._chapters[1:] if self.size - offset <= budget_bytes)
         return next(candidates, self._chapters[-1])
 

@@ -50,7 +50,7 @@ def key_bytes(text: str, form: KeyFormat = KeyFormat.TEXT) -> bytes:
                 raise ValueError(f"key {text!r} is not a UUID") from None
 
 
-def is_text(key: bytes) -> bool:
+def is_text_key(key: bytes) -> bool:
     """Return whether a serialized key appears to have been typed as text, that is, it contains no zero byte.
 
     Keys typed as numbers usually contain zero bytes, and keys typed as hex are already the exact bytes.

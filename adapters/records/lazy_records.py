@@ -10,14 +10,14 @@ from collections.abc import Iterator, Sequence
 from itertools import chain, repeat
 from typing import Final, NamedTuple, overload
 
-from ktui.adapters.client.batches.compiled_reader import Raw
+from ktui.adapters.client.batches.compiled_reader import RawRecord
 from ktui.adapters.records.record import HEADER_OVERHEAD, OVERHEAD, Record, TimestampType
 
 _SMALL_BATCH_BYTES: Final = 1 << 16
 """The batch size up to which measuring the individual values is not worthwhile."""
 
 
-class Size(NamedTuple):
+class RecordsSize(NamedTuple):
     """The memory footprint of a sequence of records."""
 
     kept: int
@@ -26,7 +26,7 @@ class Size(NamedTuple):
     """The length of the longest value, in bytes."""
 
 
-class Origin(NamedTuple):
+class BatchOrigin(NamedTuple):
     """The topic, partition and timestamp type shared by all records in a batch."""
 
     topic: str
@@ -45,12 +45,12 @@ class LazyRecords(Sequence[Record]):
         topic: str,
         partition: int,
         kind: TimestampType,
-        raws: Sequence[Raw],
+        raws: Sequence[RawRecord],
         most_bytes: int | None = None,
     ) -> None:
         """Wrap the raw records. `most_bytes` is an upper bound on their total size including headers, if known."""
         self._max_bytes = most_bytes
-        self.origin = Origin(topic, partition, kind)
+        self.origin = BatchOrigin(topic, partition, kind)
         self.raws = raws
 
     def __len__(self) -> int:
@@ -70,7 +70,7 @@ class LazyRecords(Sequence[Record]):
     def __iter__(self) -> Iterator[Record]:
         return map(_build_record, repeat(self.origin), self.raws)
 
-    def size(self) -> Size:
+    def size(self) -> RecordsSize:
         """Estimate the memory used by these records and the length of their longest value."""
         raws, max_bytes = self.raws, self._max_bytes
         memory = OVERHEAD * len(raws) + sum(HEADER_OVERHEAD * len(raw.headers) for raw in raws if raw.headers)
@@ -80,20 +80,20 @@ class LazyRecords(Sequence[Record]):
                 if max_bytes <= _SMALL_BATCH_BYTES
                 else max((len(raw.value or b"") for raw in raws), default=0)
             )
-            return Size(memory + max_bytes, longest)
+            return RecordsSize(memory + max_bytes, longest)
         longest = 0
         for raw in raws:
             value_length = len(raw.value or b"")
             longest = max(longest, value_length)
             memory += value_length + len(raw.key or b"")
             memory += sum(len(name) + len(content or b"") for name, content in raw.headers)
-        return Size(memory, longest)
+        return RecordsSize(memory, longest)
 
 
 class MixedRecords(Sequence[Record]):
     """A sequence of raw records from several partitions, in any order, converted to `Record` objects on access."""
 
-    def __init__(self, origins: Sequence[Origin], raws: Sequence[Raw], size: Size) -> None:
+    def __init__(self, origins: Sequence[BatchOrigin], raws: Sequence[RawRecord], size: RecordsSize) -> None:
         """Wrap the raw records. `size` is an estimate for all of them, and no value is longer than `size.longest`."""
         self._origins = origins
         self._raws = raws
@@ -112,13 +112,13 @@ class MixedRecords(Sequence[Record]):
         if isinstance(index, slice):
             raws = self._raws[index]
             memory = self._size.kept * len(raws) // max(1, len(self._raws))
-            return MixedRecords(self._origins[index], raws, Size(memory, self._size.longest))
+            return MixedRecords(self._origins[index], raws, RecordsSize(memory, self._size.longest))
         return _build_record(self._origins[index], self._raws[index])
 
     def __iter__(self) -> Iterator[Record]:
         return map(_build_record, self._origins, self._raws)
 
-    def size(self) -> Size:
+    def size(self) -> RecordsSize:
         """Return the estimated memory use and maximum value length of these records."""
         return self._size
 
@@ -127,7 +127,7 @@ class MixedRecords(Sequence[Record]):
         return (origin.topic for origin in self._origins)
 
 
-def _build_record(origin: Origin, raw: Raw) -> Record:
+def _build_record(origin: BatchOrigin, raw: RawRecord) -> Record:
     """Create a `Record` from a raw record and the fields shared by its batch."""
     topic, partition, timestamp_type = origin
     timestamp = raw.timestamp
@@ -143,7 +143,7 @@ def _build_record(origin: Origin, raw: Raw) -> Record:
     )
 
 
-class Joined(Sequence[Record]):
+class ChainedRecords(Sequence[Record]):
     """A read-only concatenation of several short record sequences."""
 
     def __init__(self, parts: Sequence[Sequence[Record]]) -> None:

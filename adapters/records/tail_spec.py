@@ -6,13 +6,13 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import Final
 
-from ktui.adapters.records.filters.filter import EVERYTHING, Filter
+from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.tail_start import LATEST, Start
 from ktui.frozen import frozen
 
-POLITE_BYTES_PER_S: Final = 10_000_000
+DEFAULT_BYTES_PER_S: Final = 10_000_000
 """The default limit on the fetch rate of a following tail."""
-KEPT_BYTES: Final = 32 << 20
+DEFAULT_BUFFER_BYTES: Final = 32 << 20
 
 
 class Isolation(StrEnum):
@@ -34,18 +34,18 @@ class TailSpec:
     topic: str
     """The topic name or, for a search, a comma-separated list of names and patterns."""
     start: Start = LATEST
-    filter: Filter = EVERYTHING
+    filter: Filter = MATCH_ALL
     follows: bool = True
     """Whether to wait for new records. If False, the tail stops at the end offsets it found at the start."""
     reads_all_partitions: bool = False
     """Whether to read every partition even if an exact key and a detected partitioner would rule some out."""
     max_records: int | None = None
     """The number of matching records after which the tail stops."""
-    bytes_per_s: int | None = POLITE_BYTES_PER_S
+    bytes_per_s: int | None = DEFAULT_BYTES_PER_S
     """The fetch rate limit across all brokers, or None for no limit."""
     isolation: Isolation = Isolation.READ_COMMITTED
     """The isolation level. The default hides aborted records, whereas READ_UNCOMMITTED shows everything in the log."""
-    kept_bytes: int = KEPT_BYTES
+    kept_bytes: int = DEFAULT_BUFFER_BYTES
     """The memory limit for matched records. Beyond it, the oldest records are dropped and counted."""
     longest_value: int | None = 1 << 16
     """The length in bytes at which retained values are truncated, or None to keep them whole."""

@@ -8,7 +8,12 @@ from dataclasses import dataclass, field
 from datetime import UTC, tzinfo
 from typing import Final
 
-from ktui.adapters.typed.moments import ADVICE, NotAMoment, read_moment, written
+from ktui.adapters.typed.moments import (
+    TIME_FORMAT_HINT,
+    InvalidTimeError,
+    format_timestamp_ms,
+    parse_timestamp_ms,
+)
 from ktui.frozen import frozen
 
 _LAST_N_PATTERN: Final = re.compile(r"-(\d{1,18})")
@@ -32,7 +37,7 @@ class Earliest:
 
 
 @frozen
-class Back:
+class LastRecords:
     """A start position `count` records before the end of each partition.
 
     Above one thousand, `count` is measured in offsets instead of records.
@@ -76,16 +81,16 @@ class Since:
     """The timestamp formatted for display, including its time zone."""
 
     def __str__(self) -> str:
-        return self.text or written(self.at_ms, UTC)
+        return self.text or format_timestamp_ms(self.at_ms, UTC)
 
 
-Start = Latest | Earliest | Back | Offset | StartOffsets | Since
+Start = Latest | Earliest | LastRecords | Offset | StartOffsets | Since
 LATEST: Final = Latest()
 EARLIEST: Final = Earliest()
 
 
 def parse_start(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Start:
-    """Parse a start position: `earliest`, `latest`, `-N`, `+OFFSET` or a timestamp (see `read_moment`).
+    """Parse a start position: `earliest`, `latest`, `-N`, `+OFFSET` or a timestamp (see `parse_timestamp_ms`).
 
     Raises ValueError with a user-facing message if the text is invalid.
     """
@@ -96,16 +101,16 @@ def parse_start(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Start:
             return EARLIEST
     back, offset = _LAST_N_PATTERN.fullmatch(text.strip()), _OFFSET_PATTERN.fullmatch(text.strip())
     if back is not None:
-        return Back(int(back[1]))
+        return LastRecords(int(back[1]))
     if offset is not None:
         return Offset(int(offset[1]))
     try:
-        at_ms = read_moment(text, now_ms, zone)
-    except NotAMoment as error:
+        at_ms = parse_timestamp_ms(text, now_ms, zone)
+    except InvalidTimeError as error:
         advice = error.advice
-        if advice.startswith(ADVICE):
+        if advice.startswith(TIME_FORMAT_HINT):
             advice = advice.replace(
                 "expected", "expected earliest, latest, -N (N records back), +OFFSET, or", 1
             )
         raise ValueError(f"{text!r} is not a valid start position: {advice}") from None
-    return Since(at_ms, written(at_ms, zone))
+    return Since(at_ms, format_timestamp_ms(at_ms, zone))

@@ -43,7 +43,7 @@ class StopReason(StrEnum):
 
 
 @frozen
-class Counts:
+class TailCounts:
     """Exact counters for a tail, where `matched == shown + dropped` and `matched <= seen` always hold.
 
     The first four counters apply to the current filter. When the filter changes, the retained records are
@@ -77,7 +77,7 @@ class Counts:
 
 
 @frozen
-class Evidence:
+class PartitionerEvidence:
     """What sampling suggests about how producers map keys to partitions. This is evidence, not proof."""
 
     partitioner: str | None = None
@@ -93,7 +93,7 @@ class Evidence:
 
 
 @frozen
-class PartitionPlace:
+class PartitionPosition:
     """A tail's read position and status in one partition. Offsets are None until they are known."""
 
     partition: int
@@ -144,7 +144,7 @@ class TailProgress:
 
 
 @dataclass(frozen=True, eq=False)
-class Window:
+class RecordWindow:
     """The most recent matched records in read order, which is offset order within a partition.
 
     Each record keeps its sequence number while it is in the window, so a screen can hold its position while new
@@ -200,10 +200,10 @@ class TailSnapshot:
     spec: TailSpec
     """The spec currently in effect."""
     state: TailState = TailState.STARTING
-    counts: Counts = field(default_factory=Counts)
-    window: Window = field(default_factory=Window)
-    evidence: Evidence = field(default_factory=Evidence)
-    places: Sequence[PartitionPlace] = ()
+    counts: TailCounts = field(default_factory=TailCounts)
+    window: RecordWindow = field(default_factory=RecordWindow)
+    evidence: PartitionerEvidence = field(default_factory=PartitionerEvidence)
+    places: Sequence[PartitionPosition] = ()
     """The position in each partition of the topic, ordered by partition number."""
     progress: TailProgress = field(default_factory=TailProgress)
     notes: tuple[str, ...] = ()

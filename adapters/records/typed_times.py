@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from datetime import UTC, tzinfo
 
-from ktui.adapters.typed.moments import read_moment
+from ktui.adapters.typed.moments import parse_timestamp_ms
 
 
-def moment_ms(text: str, now_ms: int, zone: tzinfo | None = UTC) -> int:
-    """Parse a typed timestamp into milliseconds since the epoch (see `read_moment`).
+def parse_record_time_ms(text: str, now_ms: int, zone: tzinfo | None = UTC) -> int:
+    """Parse a typed timestamp into milliseconds since the epoch (see `parse_timestamp_ms`).
 
     A time without a zone is read in `zone`, which defaults to UTC as in Kafka's own tools.
     """
-    return read_moment(text, now_ms, zone)
+    return parse_timestamp_ms(text, now_ms, zone)

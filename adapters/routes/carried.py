@@ -12,7 +12,7 @@ import threading
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
-from ktui.adapters.routes.guard import ProgramGuard
+from ktui.adapters.routes.guard import ProcessWatchdog
 
 _GRACE_S: Final = 0.5
 """The time that a process gets to exit after its connection closes, and again after each signal."""
@@ -21,11 +21,11 @@ _POLL_INTERVAL_MS: Final = 500
 _MAX_STDERR_BYTES: Final = 4_096
 _MAX_LINE_LENGTH: Final = 200
 
-OnEnd = Callable[[int, str], None]
+ExitCallback = Callable[[int, str], None]
 """A callback that receives the exit code (negative for a signal) and the last line of standard error."""
 
 
-def carry(words: Sequence[str], on_end: OnEnd) -> socket.socket:
+def start_relay(words: Sequence[str], on_end: ExitCallback) -> socket.socket:
     """Start a command without a shell, and return a socket connected to its standard input and output.
 
     `words` is the argument list. `on_end` is called before the socket reaches EOF, so a reader that sees EOF
@@ -48,11 +48,11 @@ class _RelayProcess:
     It runs in its own session, so it can be terminated with all its children and cannot draw on the terminal.
     """
 
-    def __init__(self, argv: Sequence[str], child_socket: socket.socket, on_end: OnEnd) -> None:
+    def __init__(self, argv: Sequence[str], child_socket: socket.socket, on_end: ExitCallback) -> None:
         self._child_socket = child_socket
         self._on_end = on_end
         self._stderr_tail = b""
-        guard = ProgramGuard.instance()
+        guard = ProcessWatchdog.instance()
         self._process = subprocess.Popen(
             argv,
             stdin=child_socket.fileno(),
@@ -73,7 +73,7 @@ class _RelayProcess:
             poller.register(stderr_fd, select.POLLIN)
             if pidfd is not None:
                 poller.register(pidfd, select.POLLIN)
-            while not has_ended(self._process):
+            while not has_exited(self._process):
                 events = dict(poller.poll(None if pidfd is not None else _POLL_INTERVAL_MS))
                 if self._child_socket.fileno() in events:
                     self._terminate()
@@ -95,7 +95,7 @@ class _RelayProcess:
         for signal_number in (None, signal.SIGTERM, signal.SIGKILL):
             if signal_number is not None:
                 self._signal_group(signal_number)
-            if waited_for(self._process, _GRACE_S):
+            if wait_for_exit(self._process, _GRACE_S):
                 return
 
     def _signal_group(self, signal_number: int) -> None:
@@ -109,7 +109,7 @@ class _RelayProcess:
         The group is signalled first, because the PID cannot be reused until `wait` is called.
         """
         self._signal_group(signal.SIGTERM)
-        ProgramGuard.instance().unregister(-self._process.pid)
+        ProcessWatchdog.instance().unregister(-self._process.pid)
         code = self._process.wait()
         assert self._process.stderr is not None
         self._process.stderr.close()
@@ -123,7 +123,7 @@ def last_line(said: bytes) -> str:
     return next((line for line in reversed(lines) if line), "")[:_MAX_LINE_LENGTH]
 
 
-def has_ended(process: subprocess.Popen[bytes]) -> bool:
+def has_exited(process: subprocess.Popen[bytes]) -> bool:
     """Return whether a process has exited, without reaping it, so that its PID is not reused.
 
     Where `os.waitid` is missing (macOS before Python 3.13), the process is reaped.
@@ -136,14 +136,14 @@ def has_ended(process: subprocess.Popen[bytes]) -> bool:
         return True
 
 
-def waited_for(process: subprocess.Popen[bytes], limit_s: float) -> bool:
+def wait_for_exit(process: subprocess.Popen[bytes], limit_s: float) -> bool:
     """Wait up to `limit_s` seconds for a process to exit, and return whether it did."""
     with _open_pidfd(process.pid) as pidfd:
         if pidfd is not None:
             select.select([pidfd], [], [], limit_s)
         else:
             threading.Event().wait(limit_s)
-    return has_ended(process)
+    return has_exited(process)
 
 
 @contextlib.contextmanager

@@ -19,7 +19,7 @@ _IdleSockets = dict[str, list[tuple[float, socket.socket]]]
 """The idle sockets of each server, with the time at which each became idle."""
 
 
-class FreeSockets:
+class IdleSocketPool:
     """A thread-safe pool of idle sockets, keyed by server."""
 
     def __init__(self) -> None:

@@ -53,7 +53,7 @@ def _raise_open_file_limit() -> None:
 
 
 @method_aliases(here="instance", keep="register", let_go="unregister")
-class ProgramGuard:
+class ProcessWatchdog:
     """A watchdog process that kills the registered child processes when ktui exits.
 
     `folder` is a temporary directory that is private to this user. The watchdog removes it on exit.
@@ -91,11 +91,11 @@ class ProgramGuard:
         with self._lock, contextlib.suppress(OSError):
             os.write(self._pipe, line.encode())
 
-    _instance: ClassVar[ProgramGuard | None] = None
+    _instance: ClassVar[ProcessWatchdog | None] = None
     _instance_lock: ClassVar[threading.Lock] = threading.Lock()
 
     @classmethod
-    def instance(cls) -> ProgramGuard:
+    def instance(cls) -> ProcessWatchdog:
         """Return the shared watchdog, starting it on first use."""
         with cls._instance_lock:
             cls._instance = cls._instance or cls()

@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable, Iterable
 from typing import Final, TypeVar
 
-from ktui.adapters.common.login_tries import Clock, LoginTries
+from ktui.adapters.common.login_tries import Clock, LoginBackoff
 from ktui.adapters.common.web_address import WebAddress
 from ktui.aliases import method_aliases
 
@@ -19,7 +19,7 @@ take long.
 """
 
 
-class NotLetIn(Exception):
+class CredentialsRejectedError(Exception):
     """Raised by an attempt to signal that the server rejected the username and password."""
 
     def __init__(self, told: Callable[[], Exception]) -> None:
@@ -29,24 +29,24 @@ class NotLetIn(Exception):
 
 
 @method_aliases(recall="restore", tried="run")
-class LoginTurns:
+class LoginGate:
     """A thread-safe gate for one account on one server. It lets one attempt go first, and backs off after a
     rejection.
     """
 
     def __init__(self, clock: Clock = time.monotonic) -> None:
-        self.tries = LoginTries(clock)
+        self.tries = LoginBackoff(clock)
         self._first_attempt_lock = threading.Lock()
         self._count_lock = threading.Lock()
         self._pending = 0
         self._is_proven = False
         """True if an attempt in the current burst was accepted."""
-        self._refusal: NotLetIn | None = None
+        self._refusal: CredentialsRejectedError | None = None
 
     def run(self, attempt: Callable[[], T]) -> T:
         """Call `attempt` when it is this thread's turn, and return its result.
 
-        If it raises NotLetIn, the exception from that error's factory is raised instead, for this caller and
+        If it raises CredentialsRejectedError, the exception from that error's factory is raised instead, for this caller and
         for all others until the backoff ends.
         """
         with self._count_lock:
@@ -63,7 +63,7 @@ class LoginTurns:
                 self._pending -= 1
                 self._is_proven = self._is_proven and self._pending > 0
 
-    def restore(self, refusals: int, wait_s: float, refusal: NotLetIn) -> None:
+    def restore(self, refusals: int, wait_s: float, refusal: CredentialsRejectedError) -> None:
         """Restore the rejection count and backoff that an earlier process saved."""
         self._refusal = refusal
         self.tries.restore(refusals, wait_s)
@@ -72,7 +72,7 @@ class LoginTurns:
         """Call `attempt`, and record whether the server accepted or rejected the credentials."""
         try:
             result = attempt()
-        except NotLetIn as refusal:
+        except CredentialsRejectedError as refusal:
             self._is_proven, self._refusal = False, refusal
             self.tries.record_rejection()
             raise refusal.told() from None
@@ -81,15 +81,15 @@ class LoginTurns:
         return result
 
 
-_gates: Final[dict[WebAddress, LoginTurns]] = {}
+_gates: Final[dict[WebAddress, LoginGate]] = {}
 
 
-def turns_at(address: WebAddress) -> LoginTurns:
+def login_gate_for(address: WebAddress) -> LoginGate:
     """Return the gate shared by all callers with this URL and credentials, which the server counts as one."""
-    return _gates.setdefault(address, LoginTurns())
+    return _gates.setdefault(address, LoginGate())
 
 
-def wish_all(at: Iterable[WebAddress] | None = None) -> None:
+def retry_logins_now(at: Iterable[WebAddress] | None = None) -> None:
     """End the authentication backoff for the given addresses, or for all addresses if `at` is None."""
     for address in list(_gates) if at is None else at:
-        turns_at(address).tries.retry_now()
+        login_gate_for(address).tries.retry_now()

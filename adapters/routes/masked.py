@@ -8,6 +8,6 @@ from typing import Final
 _URL_CREDENTIALS: Final = re.compile(r"""(\w://)[^/\s"']*@""")
 
 
-def masked(text: str) -> str:
+def redact_url_credentials(text: str) -> str:
     """Replace the username and password of every URL in the text with `***`."""
     return _URL_CREDENTIALS.sub(r"\1***@", text)

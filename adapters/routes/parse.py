@@ -8,10 +8,10 @@ from typing import Final
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.routes.program import ProgramRoute
+from ktui.adapters.routes.program import CommandTunnel
 from ktui.adapters.routes.proxies import HttpProxy, Proxy, ProxyLogin, SocksProxy
-from ktui.adapters.routes.route import Route
-from ktui.adapters.routes.ssh import PREFIX, ssh_route
+from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.routes.ssh import PREFIX, ssh_tunnel
 
 _PROXIES: Final[dict[str, tuple[type[Proxy], int]]] = {
     "socks5": (SocksProxy, 1080),
@@ -23,21 +23,21 @@ _PROXIES: Final[dict[str, tuple[type[Proxy], int]]] = {
 _MAX_CREDENTIAL_BYTES: Final = 255
 
 
-def parse_via(text: str) -> Route:
+def parse_via(text: str) -> Tunnel:
     """Parse a `--via` value into an SSH, proxy or command tunnel.
 
     Raises ConfigError if it is invalid. The message never contains a password.
     """
     text = text.strip()
     if text.startswith(PREFIX):
-        return ssh_route(text)
+        return ssh_tunnel(text)
     scheme, separator, _ = text.partition("://")
     if separator and " " not in scheme:
         return _parse_proxy_url(scheme.lower(), text)
-    return ProgramRoute(text)
+    return CommandTunnel(text)
 
 
-def _parse_proxy_url(scheme: str, text: str) -> Route:
+def _parse_proxy_url(scheme: str, text: str) -> Tunnel:
     """Build a proxy tunnel from its URL. Raises ConfigError if the URL is invalid."""
     if scheme not in _PROXIES:
         raise ConfigError(f"--via: {scheme}:// is not supported; use socks5:// or http://")

@@ -12,15 +12,15 @@ from typing import Final
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.routes.carried import carry
-from ktui.adapters.routes.masked import masked
-from ktui.adapters.routes.route import HopFailed, Route
+from ktui.adapters.routes.carried import start_relay
+from ktui.adapters.routes.masked import redact_url_credentials
+from ktui.adapters.routes.route import Tunnel, TunnelError
 
 HOST: Final = "{host}"
 PORT: Final = "{port}"
 
 
-class ProgramRoute(Route):
+class CommandTunnel(Tunnel):
     """A tunnel that runs one process per connection. Arguments are passed directly, without a shell."""
 
     def __init__(self, command: str) -> None:
@@ -34,7 +34,7 @@ class ProgramRoute(Route):
                 "--via: expected ssh:HOST, socks5://HOST:PORT, http://HOST:PORT, or a command that contains "
                 "{host} and {port}"
             )
-        super().__init__(Path(self._argv[0]).name, masked(command))
+        super().__init__(Path(self._argv[0]).name, redact_url_credentials(command))
         self._exit_reasons: dict[Address, str] = {}
         """The failure of the last process for each address. There is no entry after a clean exit."""
 
@@ -44,10 +44,10 @@ class ProgramRoute(Route):
             argument.replace(HOST, address.host).replace(PORT, str(address.port)) for argument in self._argv
         ]
         try:
-            return carry(argv, partial(self._record_exit, address))
+            return start_relay(argv, partial(self._record_exit, address))
         except (OSError, ValueError) as error:
             reason = getattr(error, "strerror", None) or str(error)
-            raise HopFailed(f"{self.label} cannot be started: {reason}") from None
+            raise TunnelError(f"{self.label} cannot be started: {reason}") from None
 
     def _record_exit(self, address: Address, code: int, stderr_line: str) -> None:
         """Record why the process for an address failed, or clear the record if it exited cleanly."""

@@ -11,9 +11,9 @@ from typing import Final
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.routes.login_turns import LoginTurns, NotLetIn
-from ktui.adapters.routes.route import HopFailed, Route
-from ktui.adapters.routes.sockets import keep_alive, without_delay
+from ktui.adapters.routes.login_turns import CredentialsRejectedError, LoginGate
+from ktui.adapters.routes.route import Tunnel, TunnelError
+from ktui.adapters.routes.sockets import enable_keepalive, enable_nodelay
 from ktui.frozen import frozen
 
 _SOCKS_NO_AUTH: Final = 0
@@ -39,14 +39,14 @@ class ProxyLogin:
     password: Secret
 
 
-class Proxy(Route):
+class Proxy(Tunnel):
     """The base class for tunnels through a TCP proxy. Subclasses implement the handshake."""
 
     def __init__(self, label: str, place: Address, login: ProxyLogin | None) -> None:
         super().__init__(label)
         self._address = place
         self._login = login
-        self._login_gate = LoginTurns()
+        self._login_gate = LoginGate()
 
     @property
     def login_wait_s(self) -> float:
@@ -62,23 +62,25 @@ class Proxy(Route):
         return self._login_gate.run(partial(self._connect, address, timeout_s))
 
     def _connect(self, address: Address, timeout_s: float) -> socket.socket:
-        """Connect to the proxy and complete the handshake for an address. Raises HopFailed or NotLetIn."""
+        """Connect to the proxy and complete the handshake for an address. Raises TunnelError or CredentialsRejectedError."""
         try:
             sock = socket.create_connection((self._address.host, self._address.port), timeout_s)
         except (OSError, UnicodeError) as error:
-            raise HopFailed(
+            raise TunnelError(
                 f"cannot connect to the proxy {self._address}: {_describe_error(error)}"
             ) from None
         try:
-            keep_alive(sock)
-            without_delay(sock)
+            enable_keepalive(sock)
+            enable_nodelay(sock)
             self._handshake(sock, address)
-        except (HopFailed, NotLetIn):
+        except (TunnelError, CredentialsRejectedError):
             sock.close()
             raise
         except OSError as error:
             sock.close()
-            raise HopFailed(f"the proxy {self._address} did not respond: {_describe_error(error)}") from None
+            raise TunnelError(
+                f"the proxy {self._address} did not respond: {_describe_error(error)}"
+            ) from None
         sock.settimeout(None)
         return sock
 
@@ -86,25 +88,25 @@ class Proxy(Route):
     def _handshake(self, sock: socket.socket, address: Address) -> None:
         """Request a connection to the address from the proxy."""
 
-    def _unreachable_error(self, address: Address, reason: str) -> HopFailed:
+    def _unreachable_error(self, address: Address, reason: str) -> TunnelError:
         """Build the error for an address that the proxy cannot reach."""
-        return HopFailed(f"the proxy {self._address} cannot reach {address}: {reason}")
+        return TunnelError(f"the proxy {self._address} cannot reach {address}: {reason}")
 
-    def _authentication_error(self) -> HopFailed | NotLetIn:
+    def _authentication_error(self) -> TunnelError | CredentialsRejectedError:
         """Build the error for missing or rejected proxy credentials."""
         problem = "rejected the username and password" if self._login else "requires a username and password"
         make_error = partial(
-            HopFailed, f"the proxy {self._address} {problem} (--via SCHEME://USER:PASSWORD@HOST:PORT)"
+            TunnelError, f"the proxy {self._address} {problem} (--via SCHEME://USER:PASSWORD@HOST:PORT)"
         )
-        return make_error() if self._login is None else NotLetIn(make_error)
+        return make_error() if self._login is None else CredentialsRejectedError(make_error)
 
     def _read_exactly(self, sock: socket.socket, size: int) -> bytes:
-        """Read exactly `size` bytes. Raises HopFailed if the proxy closes the connection first."""
+        """Read exactly `size` bytes. Raises TunnelError if the proxy closes the connection first."""
         data = b""
         while len(data) < size:
             chunk = sock.recv(size - len(data))
             if not chunk:
-                raise HopFailed(f"the proxy {self._address} closed the connection without responding")
+                raise TunnelError(f"the proxy {self._address} closed the connection without responding")
             data += chunk
         return data
 
@@ -118,7 +120,7 @@ class SocksProxy(Proxy):
         sock.sendall(bytes([5, len(methods)]) + methods)
         version, method = self._read_exactly(sock, 2)
         if version != 5:
-            raise HopFailed(f"the server at {self._address} is not a SOCKS5 proxy")
+            raise TunnelError(f"the server at {self._address} is not a SOCKS5 proxy")
         if method == _SOCKS_PASSWORD_AUTH and self._login is not None:
             self._authenticate(sock, self._login)
         elif method != _SOCKS_NO_AUTH:
@@ -166,7 +168,7 @@ class HttpProxy(Proxy):
                 break
         protocol, _, status = response.split(b"\r\n", 1)[0].decode("latin-1").partition(" ")
         if not protocol.startswith("HTTP/") or not status[:3].isdecimal():
-            raise HopFailed(f"the server at {self._address} is not an HTTP proxy")
+            raise TunnelError(f"the server at {self._address} is not an HTTP proxy")
         if status.startswith("407"):
             raise self._authentication_error()
         if not status.startswith("2"):

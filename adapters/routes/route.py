@@ -17,7 +17,7 @@ _VALID_HOST: Final = re.compile(
 _MAX_HOST_LENGTH: Final = 255
 
 
-class HopFailed(OSError):
+class TunnelError(OSError):
     """Raised when a tunnel fails. The message names the hop that failed and the reason."""
 
 
@@ -28,7 +28,7 @@ class HopFailed(OSError):
     why_ended="disconnect_reason",
     wish="retry_now",
 )
-class Route(ABC):
+class Tunnel(ABC):
     """A thread-safe way to open sockets to addresses that cannot be reached directly.
 
     `label` names the tunnel in messages, and `written` is its `--via` value. Neither contains a secret.
@@ -45,10 +45,10 @@ class Route(ABC):
         """Connect to an address through the tunnel, and return a blocking socket. This blocks.
 
         The host name is validated first, because brokers supply it and it ends up in a command line or a proxy
-        request. Raises OSError, usually HopFailed.
+        request. Raises OSError, usually TunnelError.
         """
         if len(address.host) > _MAX_HOST_LENGTH or not _VALID_HOST.fullmatch(address.host):
-            raise HopFailed(
+            raise TunnelError(
                 f"{address.host!r} is not a valid host name, so it was not passed to {self.label}"
             )
         return self._open(address, timeout_s)
@@ -57,14 +57,14 @@ class Route(ABC):
     def _open(self, address: Address, timeout_s: float) -> socket.socket: ...
 
     def explain_error(self, address: Address, error: Exception) -> Exception:
-        """Replace a bare EOF or connection error with a HopFailed if the tunnel caused it. This blocks.
+        """Replace a bare EOF or connection error with a TunnelError if the tunnel caused it. This blocks.
 
         Any other error is returned unchanged.
         """
         if not isinstance(error, EOFError | ConnectionError | ssl.SSLEOFError):
             return error
         reason = self.disconnect_reason(address)
-        return error if reason is None else HopFailed(reason)
+        return error if reason is None else TunnelError(reason)
 
     def disconnect_reason(self, address: Address) -> str | None:
         """Return why the tunnel just dropped a connection to this address, or None if the server closed it.

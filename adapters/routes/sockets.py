@@ -11,7 +11,7 @@ connections, and some requests have long timeouts.
 """
 
 
-def keep_alive(sock: socket.socket) -> None:
+def enable_keepalive(sock: socket.socket) -> None:
     """Enable TCP keepalive, to detect a peer that disappears without closing the connection."""
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
     for option, value in _KEEP_ALIVE.items():
@@ -19,7 +19,7 @@ def keep_alive(sock: socket.socket) -> None:
             sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
 
 
-def without_delay(sock: socket.socket) -> None:
+def enable_nodelay(sock: socket.socket) -> None:
     """Set TCP_NODELAY, so that small requests are sent immediately.
 
     Unix sockets are skipped, because they never delay and they reject the option.

@@ -18,9 +18,9 @@ from typing import Final
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.login_tries import Clock, LoginTries
-from ktui.adapters.routes.guard import ProgramGuard
-from ktui.adapters.routes.route import HopFailed, Route
+from ktui.adapters.common.login_tries import Clock, LoginBackoff
+from ktui.adapters.routes.guard import ProcessWatchdog
+from ktui.adapters.routes.route import Tunnel, TunnelError
 from ktui.adapters.routes.ssh_connection import SshConnection
 
 PREFIX: Final = "ssh:"
@@ -39,7 +39,7 @@ _master_ids: Final = itertools.count(1)
 
 
 @cache
-def ssh_route(text: str) -> SshRoute:
+def ssh_tunnel(text: str) -> SshTunnel:
     """Return the tunnel for `ssh:[USER@]HOST[:PORT]`. Raises ConfigError if the text is invalid.
 
     Tunnels are cached by their text, so that the user authenticates only once.
@@ -49,10 +49,10 @@ def ssh_route(text: str) -> SshRoute:
         raise ConfigError("--via: expected ssh:HOST, ssh:USER@HOST or ssh:USER@HOST:PORT")
     host = match["name"] or match["v6"]
     port = ("-p", match["port"]) if match["port"] else ()
-    return SshRoute(text, host, (*port, match["who"] + host))
+    return SshTunnel(text, host, (*port, match["who"] + host))
 
 
-class SshRoute(Route):
+class SshTunnel(Tunnel):
     """A tunnel over an SSH master connection. It reconnects automatically if that needs no input from the user."""
 
     def __init__(
@@ -64,7 +64,7 @@ class SshRoute(Route):
         self._lock = threading.Lock()
         self._master: SshConnection | None = None
         self._clock = clock
-        self._login_backoff = LoginTries(clock)
+        self._login_backoff = LoginBackoff(clock)
         self._failure = ""
         self._failures = 0
         self._next_at = 0.0
@@ -90,11 +90,11 @@ class SshRoute(Route):
     def log_in(self) -> None:
         self._may_use_askpass = True
         self.retry_now()  # A user who selects a cluster can be prompted again, even after a typo.
-        with contextlib.suppress(HopFailed):
+        with contextlib.suppress(TunnelError):
             self._ensure_master(may_ask=True)
 
     def _ensure_master(self, *, may_ask: bool = False) -> SshConnection:
-        """Return the live master connection, starting one if needed. Raises HopFailed on failure or during a backoff.
+        """Return the live master connection, starting one if needed. Raises TunnelError on failure or during a backoff.
 
         This ignores the caller's timeout, so that the next caller finds the connection ready.
         """
@@ -102,10 +102,10 @@ class SshRoute(Route):
             if self._master is not None and self._master.is_alive():
                 return self._master
             if self._login_backoff.wait_s or self._clock() < self._next_at:
-                raise HopFailed(self._failure)
+                raise TunnelError(self._failure)
             try:
                 self._master = self._start_master(may_ask)
-            except HopFailed as failure:
+            except TunnelError as failure:
                 self._record_failure(str(failure))
                 raise
             self._login_backoff.record_success()
@@ -121,16 +121,16 @@ class SshRoute(Route):
             self._login_backoff.record_rejection()
 
     def _start_master(self, may_ask: bool) -> SshConnection:
-        """Start a master connection and wait until it has authenticated. Raises HopFailed on failure."""
-        control_path = ProgramGuard.instance().folder / str(next(_master_ids))
+        """Start a master connection and wait until it has authenticated. Raises TunnelError on failure."""
+        control_path = ProcessWatchdog.instance().folder / str(next(_master_ids))
         try:
             master = SshConnection(
                 control_path, self._destination, may_ask=may_ask, may_use_askpass=self._may_use_askpass
             )
         except OSError as error:
-            raise HopFailed(f"ssh cannot be started: {error.strerror}") from None
+            raise TunnelError(f"ssh cannot be started: {error.strerror}") from None
         if not master.wait_until_ready(None if may_ask else _LOGIN_TIMEOUT_S):
-            raise HopFailed(
+            raise TunnelError(
                 f"cannot open an SSH connection to {self._host}: {master.failure_reason or 'timed out'}"
             )
         return master
@@ -142,8 +142,8 @@ class SshRoute(Route):
             return master.connect(address, timeout_s)
         except OSError as error:
             if not master.is_alive():
-                raise HopFailed(self._connection_lost_message()) from None
-            raise HopFailed(f"cannot reach {address} through SSH: {str(error) or 'timed out'}") from None
+                raise TunnelError(self._connection_lost_message()) from None
+            raise TunnelError(f"cannot reach {address} through SSH: {str(error) or 'timed out'}") from None
 
     def disconnect_reason(self, address: Address) -> str | None:
         """Return a message if the SSH connection was lost or the address is unreachable, or else None."""

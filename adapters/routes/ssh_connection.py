@@ -15,8 +15,8 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.routes.carried import has_ended, last_line, waited_for
-from ktui.adapters.routes.guard import ProgramGuard
+from ktui.adapters.routes.carried import has_exited, last_line, wait_for_exit
+from ktui.adapters.routes.guard import ProcessWatchdog
 from ktui.aliases import method_aliases
 
 _MASTER_OPTIONS: Final = (
@@ -84,7 +84,7 @@ class SshConnection:
             start_new_session=not may_ask,
             env=os.environ if may_ask or not askpass else {**os.environ, "SSH_ASKPASS_REQUIRE": "force"},
         )
-        ProgramGuard.instance().register(self._process.pid)
+        ProcessWatchdog.instance().register(self._process.pid)
         threading.Thread(target=self._supervise, name="supervise ssh", daemon=True).start()
 
     @property
@@ -100,7 +100,7 @@ class SshConnection:
     def wait_until_ready(self, limit_s: float | None) -> bool:
         """Wait until ssh has authenticated and created its control socket. Return False if it fails or times out."""
         deadline = None if limit_s is None else time.monotonic() + limit_s
-        while not has_ended(self._process):
+        while not has_exited(self._process):
             if self._control_path.exists():
                 self._echoes_stderr = False
                 return True
@@ -203,8 +203,8 @@ class SshConnection:
                 with contextlib.suppress(OSError):
                     os.write(2, chunk)
         self._stderr_closed.set()
-        while not waited_for(self._process, _EXIT_WAIT_S):
+        while not wait_for_exit(self._process, _EXIT_WAIT_S):
             pass
-        ProgramGuard.instance().unregister(self._process.pid)
+        ProcessWatchdog.instance().unregister(self._process.pid)
         self._process.wait()
         self._process.stderr.close()

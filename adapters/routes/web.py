@@ -15,8 +15,8 @@ from typing import Any, Final
 from urllib.parse import urlsplit
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.routes.free_sockets import FreeSockets
-from ktui.adapters.routes.route import Route
+from ktui.adapters.routes.free_sockets import IdleSocketPool
+from ktui.adapters.routes.route import Tunnel
 
 _MAX_RESPONSE_BYTES: Final = 128 << 20
 """The maximum size of a buffered response. It is large because each failed Connect task has a stack trace of
@@ -25,11 +25,11 @@ several kB.
 _CHUNK_BYTES: Final = 1 << 16
 
 
-def opener(
-    via: Route | None,
+def create_opener(
+    via: Tunnel | None,
     *handlers: urllib.request.BaseHandler | type[urllib.request.BaseHandler],
     tls: ssl.SSLContext | None = None,
-    free: FreeSockets | None = None,
+    free: IdleSocketPool | None = None,
 ) -> urllib.request.OpenerDirector:
     """Create a urllib opener that connects through `via`, or through the environment's proxies if `via` is None.
 
@@ -56,8 +56,8 @@ class _TunnelConnection(http.client.HTTPConnection):
         self,
         host: str,
         *,
-        via: Route | None,
-        free: FreeSockets | None,
+        via: Tunnel | None,
+        free: IdleSocketPool | None,
         tls: ssl.SSLContext | None = None,
         **named: Any,
     ) -> None:
@@ -109,7 +109,7 @@ class _TunnelConnection(http.client.HTTPConnection):
             response = super().getresponse()
             return response if self._idle_pool is None else self._buffer_response(response, self._idle_pool)
 
-    def _buffer_response(self, response: http.client.HTTPResponse, free: FreeSockets) -> Any:
+    def _buffer_response(self, response: http.client.HTTPResponse, free: IdleSocketPool) -> Any:
         """Read a whole response into memory, and return its socket to the pool.
 
         The timeout applies to the whole body, so a response that trickles in also fails.
@@ -150,7 +150,7 @@ class _TunnelConnection(http.client.HTTPConnection):
 class _HttpHandler(urllib.request.HTTPHandler):
     """A urllib handler for http URLs that supports tunnels and socket reuse."""
 
-    def __init__(self, via: Route | None, free: FreeSockets | None) -> None:
+    def __init__(self, via: Tunnel | None, free: IdleSocketPool | None) -> None:
         super().__init__()
         self._connection_factory = partial(_TunnelConnection, via=via, free=free)
 
@@ -161,7 +161,7 @@ class _HttpHandler(urllib.request.HTTPHandler):
 class _HttpsHandler(urllib.request.HTTPSHandler):
     """A urllib handler for https URLs that supports tunnels and socket reuse."""
 
-    def __init__(self, via: Route | None, free: FreeSockets | None, tls: ssl.SSLContext | None) -> None:
+    def __init__(self, via: Tunnel | None, free: IdleSocketPool | None, tls: ssl.SSLContext | None) -> None:
         super().__init__()
         self._connection_factory = partial(_TunnelConnection, via=via, free=free)
         self._tls = tls

@@ -11,24 +11,24 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.common.web_address import WebAddress
-from ktui.adapters.routes.free_sockets import FreeSockets
-from ktui.adapters.routes.login_turns import NotLetIn, turns_at
-from ktui.adapters.routes.route import Route
-from ktui.adapters.routes.web import opener
+from ktui.adapters.routes.free_sockets import IdleSocketPool
+from ktui.adapters.routes.login_turns import CredentialsRejectedError, login_gate_for
+from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.routes.web import create_opener
 from ktui.aliases import method_aliases
 
 _PLAINTEXT_SERVER_ERRORS: Final = frozenset({"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "HTTP_REQUEST"})
 
 
 @method_aliases(ask="request")
-class WebServer:
+class JsonHttpClient:
     """A thread-safe, blocking HTTP client for one JSON API, with connection reuse and Basic authentication."""
 
     def __init__(
         self,
         address: WebAddress,
         timeout_s: float,
-        via: Route | None,
+        via: Tunnel | None,
         tls: ssl.SSLContext | None,
         *handlers: type[urllib.request.BaseHandler],
         kind: str = "application/json",
@@ -36,10 +36,10 @@ class WebServer:
         """Create the client. If `tls` is None, the system's CAs are trusted. `kind` is the JSON media type."""
         self.url = address.url
         self._login = address.login
-        self._login_gate = turns_at(address)
+        self._login_gate = login_gate_for(address)
         self._timeout_s = timeout_s
         self._media_type = kind
-        self._opener = opener(via, *handlers, tls=tls, free=FreeSockets())
+        self._opener = create_opener(via, *handlers, tls=tls, free=IdleSocketPool())
 
     def request(self, path: str, sent: bytes | None = None, method: str | None = None) -> bytes:
         """Send a request and return the response body. If there is a body (`sent`), the method defaults to POST.
@@ -63,7 +63,7 @@ class WebServer:
         return body
 
     def _send_authenticated(self, request: urllib.request.Request) -> bytes:
-        """Send a request that carries credentials, and turn a 401 response into NotLetIn."""
+        """Send a request that carries credentials, and turn a 401 response into CredentialsRejectedError."""
         try:
             return self._send(request)
         except urllib.error.HTTPError as error:
@@ -72,10 +72,12 @@ class WebServer:
             with error:
                 error_args = (error.url, error.code, error.reason, error.headers)
                 body = error.read()
-            raise NotLetIn(lambda: urllib.error.HTTPError(*error_args, io.BytesIO(body))) from None
+            raise CredentialsRejectedError(
+                lambda: urllib.error.HTTPError(*error_args, io.BytesIO(body))
+            ) from None
 
 
-def reason_of(error: object) -> str:
+def describe_http_error(error: object) -> str:
     """Return a short explanation of why an HTTP request got no response."""
     match error:
         case ssl.SSLCertVerificationError():

@@ -16,9 +16,9 @@ from typing import Final
 from ktui.adapters.sandbox import servers
 from ktui.adapters.sandbox.artifacts.downloads import class_path
 from ktui.adapters.sandbox.artifacts.java import find_java
-from ktui.adapters.sandbox.connect.practice import make_connectors
+from ktui.adapters.sandbox.connect.practice import create_sample_connectors
 from ktui.adapters.sandbox.connect.worker_properties import RELEASE as CONNECT_RELEASE
-from ktui.adapters.sandbox.errors import NodeFailed, SandboxError
+from ktui.adapters.sandbox.errors import NodeFailedError, SandboxError
 from ktui.adapters.sandbox.launch import Runtime
 from ktui.adapters.sandbox.layout import (
     LOCK_FILE,
@@ -30,24 +30,24 @@ from ktui.adapters.sandbox.layout import (
     with_controller,
     with_workers,
 )
-from ktui.adapters.sandbox.locked_jars import release_of
+from ktui.adapters.sandbox.locked_jars import release_name
 from ktui.adapters.sandbox.nodes import faults, processes
 from ktui.adapters.sandbox.nodes.guardian import GuardianPipe
 from ktui.adapters.sandbox.nodes.lock_files import locked
 from ktui.adapters.sandbox.nodes.ports import claim_ports
-from ktui.adapters.sandbox.nodes.processes import Life
+from ktui.adapters.sandbox.nodes.processes import ProcessState
 from ktui.adapters.sandbox.properties import check_properties
 from ktui.adapters.sandbox.releases import can_migrate, exact_version
-from ktui.adapters.sandbox.security.scram import make_users
-from ktui.adapters.sandbox.security.secured_files import passwords_of, prepare
-from ktui.adapters.sandbox.servers import Started
-from ktui.adapters.sandbox.spec import Fault, Mode, Role, SandboxSpec, SandboxStatus
+from ktui.adapters.sandbox.security.scram import create_scram_users
+from ktui.adapters.sandbox.security.secured_files import ensure_security_files, read_passwords
+from ktui.adapters.sandbox.servers import StartedServer
+from ktui.adapters.sandbox.spec import FaultAction, Role, SandboxMode, SandboxSpec, SandboxStatus
 from ktui.adapters.sandbox.state import Node, SandboxState, load_state, save_state
-from ktui.adapters.sandbox.status import status_of
+from ktui.adapters.sandbox.status import inspect_sandbox
 from ktui.adapters.sandbox.storage import (
-    cluster_id_of,
     format_migrating_controller,
     format_storage,
+    read_stored_cluster_id,
     write_configs,
 )
 from ktui.aliases import method_aliases
@@ -102,7 +102,7 @@ class Sandbox:
 
     def status(self) -> SandboxStatus:
         """Return the current status. It has no nodes if the sandbox was never started."""
-        return status_of(self._data_dir, self._spec.mode, load_state(self._data_dir))
+        return inspect_sandbox(self._data_dir, self._spec.mode, load_state(self._data_dir))
 
     def up(self) -> SandboxStatus:
         """Start stopped nodes, resume hung nodes, and wait until every broker is ready."""
@@ -139,23 +139,23 @@ class Sandbox:
             self._guard.close()
             self._guard = None
 
-    def inject_fault(self, action: Fault, name: str) -> SandboxStatus:
+    def inject_fault(self, action: FaultAction, name: str) -> SandboxStatus:
         """Kill, hang, resume, stop or restart the named node, and return the status once that is done."""
         with self._lock():
             state = load_state(self._data_dir)
             if state is None:
                 raise SandboxError(f"there is no sandbox in {self._data_dir}")
-            node = faults.node_named(state, name)
+            node = faults.find_node(state, name)
             match action:
-                case Fault.KILL:
+                case FaultAction.KILL:
                     faults.kill(node)
-                case Fault.HANG:
+                case FaultAction.HANG:
                     faults.hang(node)
-                case Fault.RESUME:
+                case FaultAction.RESUME:
                     faults.resume(node)
-                case Fault.STOP:
+                case FaultAction.STOP:
                     self._stop_node(node)
-                case Fault.RESTART:
+                case FaultAction.RESTART:
                     self._stop_node(node)
                     self._start_nodes((node,), brokers=())
             return self.status()
@@ -170,7 +170,7 @@ class Sandbox:
             if state is None or not _can_migrate(state):
                 raise SandboxError(f"{self._data_dir} has no ZooKeeper cluster to migrate")
             (port,) = claim_ports(self._data_dir, 1, keeps=True)
-            state = with_controller(state, cluster_id_of(self._data_dir, state), port)
+            state = with_controller(state, read_stored_cluster_id(self._data_dir, state), port)
             save_state(self._data_dir, state)
             format_migrating_controller(self._prepare_runtime(), self._data_dir, state)
             self._start_nodes(state.nodes_with_role(Role.CONTROLLER), brokers=())
@@ -235,7 +235,7 @@ class Sandbox:
     def _kill_stray_servers(self, state: SandboxState | None) -> None:
         """Kill the servers that were started for this data directory but are not listed in `state`."""
         known = {node.process for node in state.nodes} if state else set()
-        for process in processes.servers_by_folder().get(self._data_dir, ()):
+        for process in processes.servers_by_data_dir().get(self._data_dir, ()):
             if process not in known:
                 processes.kill(process)
 
@@ -266,7 +266,7 @@ class Sandbox:
                     state.nodes, brokers=[node.id for node in state.nodes_with_role(Role.BROKER)]
                 )
                 break
-            except NodeFailed as error:
+            except NodeFailedError as error:
                 if not (is_new and error.is_port_taken and attempt + 1 < _MAX_PORT_ATTEMPTS):
                     raise
                 self._progress(f"{error.name} failed: port already in use; trying other ports")
@@ -283,9 +283,9 @@ class Sandbox:
         if state is None:
             return
         try:
-            if passwords := passwords_of(self._data_dir, state):
-                make_users([node.port for node in state.nodes_with_role(Role.BROKER)], passwords)
-            make_connectors(self._data_dir, state)
+            if passwords := read_passwords(self._data_dir, state):
+                create_scram_users([node.port for node in state.nodes_with_role(Role.BROKER)], passwords)
+            create_sample_connectors(self._data_dir, state)
         except SandboxError:
             self._roll_back_start(started)
             raise
@@ -298,21 +298,21 @@ class Sandbox:
         runtime = self._prepare_runtime()
         started: list[Node] = []
 
-        def start(node: Node) -> Started:
+        def start(node: Node) -> StartedServer:
             """Start a node's server and save its process in the state file."""
             server = servers.start(runtime, self._data_dir, node)
             started.append(server.node)
             self._save_node(server.node)
             return server
 
-        def ensure_running(node: Node) -> Started:
+        def ensure_running(node: Node) -> StartedServer:
             """Start the node if it has no process, or resume it if it is suspended."""
-            match faults.life(node):
-                case Life.GONE:
+            match faults.node_process_state(node):
+                case ProcessState.GONE:
                     return start(node)
-                case Life.SUSPENDED:
+                case ProcessState.SUSPENDED:
                     faults.resume(node)
-            return servers.running(self._data_dir, node)
+            return servers.track_running(self._data_dir, node)
 
         try:
             for stage in _startup_stages(nodes):
@@ -341,11 +341,11 @@ class Sandbox:
                 faults.kill(node)
         elif self.status().is_running:
             self._progress("stopping the servers")
-            servers.end_all(self._data_dir, state.nodes, self._progress)
+            servers.stop_all(self._data_dir, state.nodes, self._progress)
 
     def _stop_node(self, node: Node) -> None:
         """Shut down one node, and mark it as stopped in the state file."""
-        servers.end_together(self._data_dir, (node,))
+        servers.stop_together(self._data_dir, (node,))
         self._save_node(replace(node, is_wanted=False))
 
     def _prepare_runtime(self) -> Runtime:
@@ -353,11 +353,11 @@ class Sandbox:
         state = load_state(self._data_dir)
         if state is None:
             raise SandboxError(f"the state file in {self._data_dir} was removed")
-        release = release_of(state.kafka_version)
+        release = release_name(state.kafka_version)
         runtime = Runtime(find_java(), state.mode, class_path(release, self._progress))
         if state.nodes_with_role(Role.CONNECT):
             runtime = replace(runtime, connect_jars=class_path(CONNECT_RELEASE, self._progress))
-        prepare(self._data_dir, state)
+        ensure_security_files(self._data_dir, state)
         write_configs(self._data_dir, state)
         if not state.is_formatted:
             self._progress(f"starting {release}: {', '.join(node.name for node in state.nodes)}")
@@ -386,7 +386,7 @@ def _startup_stages(nodes: Sequence[Node]) -> list[list[Node]]:
 
 def _can_migrate(state: SandboxState) -> bool:
     """Return whether the sandbox is a ZooKeeper cluster that supports migration to KRaft and has not started it."""
-    return state.mode is Mode.ZOOKEEPER and not state.is_migrating and can_migrate(state.kafka_version)
+    return state.mode is SandboxMode.ZOOKEEPER and not state.is_migrating and can_migrate(state.kafka_version)
 
 
 def _coordinator_label(spec: SandboxSpec) -> str:
@@ -396,6 +396,6 @@ def _coordinator_label(spec: SandboxSpec) -> str:
     return "controllers" if spec.mode == "kraft" else "ZooKeeper servers"
 
 
-def sandboxes_running() -> tuple[Path, ...]:
+def running_sandboxes() -> tuple[Path, ...]:
     """Return the data directories of all of this user's running sandboxes, including forgotten ones."""
-    return tuple(sorted(processes.servers_by_folder()))
+    return tuple(sorted(processes.servers_by_data_dir()))

@@ -10,9 +10,9 @@ from typing import Final
 
 from ktui.adapters.sandbox.artifacts.class_archives import archive_flags
 from ktui.adapters.sandbox.artifacts.java import Java
-from ktui.adapters.sandbox.layout import config_file, log_file, temporary_folder
+from ktui.adapters.sandbox.layout import config_file, log_file, node_temp_dir
 from ktui.adapters.sandbox.nodes.processes import AFTER_MARKER, MARKER
-from ktui.adapters.sandbox.spec import Mode, Role
+from ktui.adapters.sandbox.spec import Role, SandboxMode
 from ktui.adapters.sandbox.state import Node
 from ktui.frozen import frozen
 
@@ -51,7 +51,7 @@ class Runtime:
     """The Java installation, metadata mode and class paths that all servers of a sandbox run with."""
 
     java: Java
-    mode: Mode
+    mode: SandboxMode
     class_path: Sequence[Path]
     connect_jars: Sequence[Path] = ()
     """The class path of Kafka Connect, if the sandbox has workers."""
@@ -61,7 +61,7 @@ def server_command(runtime: Runtime, data_dir: Path, node: Node, *, may_record: 
     """Return the command line that runs a node. `may_record` allows the JVM to write a class data archive."""
     if node.role is Role.CONNECT:
         runtime = replace(runtime, class_path=runtime.connect_jars)
-    temporary = temporary_folder(data_dir, node)
+    temporary = node_temp_dir(data_dir, node)
     heap_mb = HEAP_MB[node.role] + (HEAP_MB[Role.CONTROLLER] if node.controller_port else 0)
     common_flags = (
         f"-Xmx{heap_mb}m",

@@ -17,15 +17,15 @@ import platformdirs
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.listeners import FOLDER as SECURITY_FOLDER
 from ktui.adapters.sandbox.listeners import LISTENERS
-from ktui.adapters.sandbox.releases import version_of
-from ktui.adapters.sandbox.spec import HOST, MOST_NODES, Mode, Role, SandboxSpec
+from ktui.adapters.sandbox.releases import resolve_version
+from ktui.adapters.sandbox.spec import HOST, MAX_NODES, Role, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.state import FIRST_CONTROLLER, STATE_FILE, Node, SandboxState
 
 LOCK_FILE: Final = ".lock"
 _SUBDIRECTORIES: Final = ("data", "logs", "config", "tmp", SECURITY_FOLDER)
 
 
-def default_data_dir(mode: Mode) -> Path:
+def default_data_dir(mode: SandboxMode) -> Path:
     """Return the default data directory for the user's sandbox of this mode."""
     return Path(platformdirs.user_state_dir("ktui")) / "sandbox" / mode.value
 
@@ -33,20 +33,20 @@ def default_data_dir(mode: Mode) -> Path:
 def check_spec(spec: SandboxSpec) -> None:
     """Raise SandboxError if a sandbox with this spec cannot be started."""
     for label, count in (("brokers", spec.brokers), ("controllers", spec.coordinators)):
-        if not 1 <= count <= MOST_NODES:
-            raise SandboxError(f"a sandbox can have 1 to {MOST_NODES} {label}, not {count}")
+        if not 1 <= count <= MAX_NODES:
+            raise SandboxError(f"a sandbox can have 1 to {MAX_NODES} {label}, not {count}")
     if spec.is_combined:
         _check_combined(spec)
     if "," in str(spec.data_dir):
         raise SandboxError(
             f"cannot use {spec.data_dir}: Kafka treats a comma as a separator between directories"
         )
-    version_of(spec)
+    resolve_version(spec)
 
 
 def _check_combined(spec: SandboxSpec) -> None:
     """Raise SandboxError unless the spec's brokers can also act as its KRaft controllers."""
-    if spec.mode is not Mode.KRAFT:
+    if spec.mode is not SandboxMode.KRAFT:
         raise SandboxError(
             "--combined needs KRaft: a ZooKeeper cluster has no controller role. "
             "Use --mode kraft with Kafka 3.3 or later"
@@ -89,7 +89,7 @@ def new_state(spec: SandboxSpec, ports: Sequence[int]) -> SandboxState:
         cluster_id=new_id(),
         security=spec.security,
         nodes=tuple(_create_nodes(spec, free_ports)),
-        kafka_version=version_of(spec),
+        kafka_version=resolve_version(spec),
         properties=dict(spec.properties),
     )
     return with_workers(state, tuple(islice(free_ports, spec.connect_workers)))
@@ -123,7 +123,7 @@ def new_id() -> str:
             return text
 
 
-def servers_of(state: SandboxState, role: Role) -> str:
+def role_addresses(state: SandboxState, role: Role) -> str:
     """Return the addresses of the nodes with a role, as `host:port,host:port`."""
     return ",".join(f"{HOST}:{node.port}" for node in state.nodes_with_role(role))
 
@@ -133,7 +133,7 @@ def controller_servers(state: SandboxState) -> str:
     return ",".join(f"{HOST}:{port}" for port in state.voters.values())
 
 
-def data_folder(data_dir: Path, node: Node) -> Path:
+def node_data_dir(data_dir: Path, node: Node) -> Path:
     """Return the directory in which a node stores its data."""
     return data_dir / "data" / node.name
 
@@ -148,14 +148,14 @@ def config_file(data_dir: Path, node: Node) -> Path:
     return data_dir / "config" / f"{node.name}.properties"
 
 
-def temporary_folder(data_dir: Path, node: Node) -> Path:
+def node_temp_dir(data_dir: Path, node: Node) -> Path:
     """Return the temporary directory into which a node unpacks its native libraries."""
     return data_dir / "tmp" / node.name
 
 
 def _is_ensemble(spec: SandboxSpec) -> bool:
     """Return whether the spec has more than one ZooKeeper server."""
-    return spec.mode is Mode.ZOOKEEPER and spec.coordinators > 1
+    return spec.mode is SandboxMode.ZOOKEEPER and spec.coordinators > 1
 
 
 def _create_nodes(spec: SandboxSpec, ports: Iterator[int]) -> Iterator[Node]:
@@ -169,7 +169,7 @@ def _create_nodes(spec: SandboxSpec, ports: Iterator[int]) -> Iterator[Node]:
         )
     if spec.is_combined:
         return
-    if spec.mode is Mode.KRAFT:
+    if spec.mode is SandboxMode.KRAFT:
         for number in range(FIRST_CONTROLLER, FIRST_CONTROLLER + spec.coordinators):
             yield _create_node(spec, Role.CONTROLLER, number, next(ports))
         return
@@ -187,5 +187,5 @@ def _create_node(spec: SandboxSpec, role: Role, number: int, port: int, peers: t
         id=number,
         port=port,
         peer_ports=peers,
-        directory_id=new_id() if spec.mode is Mode.KRAFT else "",
+        directory_id=new_id() if spec.mode is SandboxMode.KRAFT else "",
     )

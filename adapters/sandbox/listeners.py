@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.sandbox.spec import Mode, Security
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity
 from ktui.adapters.sandbox.state import Node, SandboxState
 from ktui.frozen import frozen
 
@@ -32,9 +32,9 @@ class Listener:
     """The time after which clients must re-authenticate (KIP-368), or 0 for never."""
 
 
-LISTENERS: Final[Mapping[Security, Sequence[Listener]]] = {
-    Security.PLAINTEXT: (),
-    Security.ALL: (
+LISTENERS: Final[Mapping[SandboxSecurity, Sequence[Listener]]] = {
+    SandboxSecurity.PLAINTEXT: (),
+    SandboxSecurity.ALL: (
         Listener("TLS", "SSL"),
         Listener("MTLS", "SSL", wants_certificate=True),
         Listener("SASL", "SASL_SSL", MECHANISMS),
@@ -48,13 +48,13 @@ LISTENERS: Final[Mapping[Security, Sequence[Listener]]] = {
 """The listeners of every broker in addition to PLAINTEXT, which is the inter-broker listener."""
 
 _AUTHORIZERS: Final = {
-    Mode.KRAFT: "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-    Mode.ZOOKEEPER: "kafka.security.authorizer.AclAuthorizer",
+    SandboxMode.KRAFT: "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    SandboxMode.ZOOKEEPER: "kafka.security.authorizer.AclAuthorizer",
 }
 _SECURITY_PACKAGE: Final = "org.apache.kafka.common.security"
 
 
-def listens_on(state: SandboxState, node: Node) -> dict[str, int]:
+def listener_ports(state: SandboxState, node: Node) -> dict[str, int]:
     """Return a broker's ports by listener name, in the order of `LISTENERS`. PLAINTEXT is not included."""
     return {
         listener.name: port
@@ -64,7 +64,7 @@ def listens_on(state: SandboxState, node: Node) -> dict[str, int]:
 
 def authorizer_settings(state: SandboxState) -> dict[str, str]:
     """Return the authorizer properties for brokers and KRaft controllers. An unsecured sandbox has none."""
-    if state.security is Security.PLAINTEXT:
+    if state.security is SandboxSecurity.PLAINTEXT:
         return {}
     return {
         "authorizer.class.name": _AUTHORIZERS[state.mode],
@@ -74,7 +74,7 @@ def authorizer_settings(state: SandboxState) -> dict[str, str]:
 
 def listener_settings(data_dir: Path, state: SandboxState, passwords: Mapping[str, str]) -> dict[str, str]:
     """Return a broker's TLS and SASL properties, without `listeners` and the security protocol map."""
-    if state.security is Security.PLAINTEXT:
+    if state.security is SandboxSecurity.PLAINTEXT:
         return {}
     security_dir = data_dir / FOLDER
     settings = {

@@ -11,12 +11,12 @@ from ktui.adapters.sandbox.releases import NEWEST
 from ktui.frozen import frozen
 
 
-def release_of(version: str) -> str:
+def release_name(version: str) -> str:
     """Return the name of the lock file for a Kafka version. The release includes the ZooKeeper server."""
     return f"kafka-{version}"
 
 
-RELEASES = {mode: release_of(version) for mode, version in NEWEST.items()}
+RELEASES = {mode: release_name(version) for mode, version in NEWEST.items()}
 """The default release for each mode."""
 
 
@@ -52,10 +52,10 @@ class LockedJar:
 def locked_jars(release: str) -> tuple[LockedJar, ...]:
     """Return the jars of a release in class path order."""
     text = files("ktui.adapters.sandbox").joinpath("locks", f"{release}.lock.toml").read_text("utf-8")
-    return jars_in(text)
+    return parse_lock_file(text)
 
 
-def jars_in(text: str) -> tuple[LockedJar, ...]:
+def parse_lock_file(text: str) -> tuple[LockedJar, ...]:
     """Return the jars that the text of a lock file lists."""
     return tuple(_parse_jar(*entry) for entry in tomllib.loads(text)["sha256"].items())
 

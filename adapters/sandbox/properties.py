@@ -8,13 +8,13 @@ from types import MappingProxyType
 from typing import Final
 
 from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.layout import controller_servers, data_folder, servers_of
-from ktui.adapters.sandbox.listeners import LISTENERS, authorizer_settings, listener_settings, listens_on
+from ktui.adapters.sandbox.layout import controller_servers, node_data_dir, role_addresses
+from ktui.adapters.sandbox.listeners import LISTENERS, authorizer_settings, listener_ports, listener_settings
 from ktui.adapters.sandbox.releases import has_dynamic_quorum
-from ktui.adapters.sandbox.spec import HOST, Mode, Role, Security
+from ktui.adapters.sandbox.spec import HOST, Role, SandboxMode, SandboxSecurity
 from ktui.adapters.sandbox.state import Node, SandboxState
 
-OWNED: Final = frozenset({
+MANAGED_PROPERTIES: Final = frozenset({
     "process.roles", "node.id", "broker.id", "listeners", "advertised.listeners", "controller.listener.names",
     "listener.security.protocol.map", "log.dirs", "log.dir", "metadata.log.dir", "zookeeper.connect",
     "controller.quorum.voters", "controller.quorum.bootstrap.servers",
@@ -69,7 +69,7 @@ def server_properties(
         **_internal_topic_settings(len(state.nodes_with_role(Role.BROKER))),
     }
     settings |= authorizer_settings(state)
-    if state.mode is Mode.KRAFT:
+    if state.mode is SandboxMode.KRAFT:
         settings |= _FAILURE_DETECTION | _SMALL_FOOTPRINT_KRAFT | _kraft_settings(state, node)
         settings["share.coordinator.state.topic.replication.factor"] = settings[
             "offsets.topic.replication.factor"
@@ -78,7 +78,7 @@ def server_properties(
         settings |= _zookeeper_broker_settings(state, node)
     if state.is_migrating:
         settings |= _FAILURE_DETECTION | _migration_settings(state, node)
-    settings["log.dirs"] = data_folder(data_dir, node)
+    settings["log.dirs"] = node_data_dir(data_dir, node)
     if node.role is Role.BROKER:
         settings["broker.rack"] = f"r{(node.id - 1) % 3 + 1}"
         settings |= listener_settings(data_dir, state, passwords)
@@ -88,7 +88,7 @@ def server_properties(
 def zookeeper_properties(data_dir: Path, state: SandboxState, node: Node) -> str:
     """Return the text of the properties file for a ZooKeeper server."""
     settings: dict[str, object] = {
-        "dataDir": data_folder(data_dir, node),
+        "dataDir": node_data_dir(data_dir, node),
         "clientPort": node.port,
         "clientPortAddress": HOST,
         "tickTime": _ZOOKEEPER_TICK_MS,
@@ -114,7 +114,7 @@ def properties_text(settings: Mapping[str, str]) -> str:
 def check_properties(given: Mapping[str, str]) -> None:
     """Raise SandboxError if `given` overrides a property that the sandbox manages."""
     for name in given:
-        if name in OWNED:
+        if name in MANAGED_PROPERTIES:
             raise SandboxError(f"the property {name} is managed by the sandbox and cannot be overridden")
 
 
@@ -164,10 +164,10 @@ def _zookeeper_broker_settings(state: SandboxState, node: Node) -> dict[str, obj
         "listeners": _format_listeners(state, node),
         **(
             {}
-            if state.security is Security.PLAINTEXT
+            if state.security is SandboxSecurity.PLAINTEXT
             else {"listener.security.protocol.map": _format_protocol_map(state)}
         ),
-        "zookeeper.connect": servers_of(state, Role.ZOOKEEPER),
+        "zookeeper.connect": role_addresses(state, Role.ZOOKEEPER),
         "zookeeper.session.timeout.ms": _SESSION_TIMEOUT_MS,
         "zookeeper.connection.timeout.ms": 60_000,
         "controlled.shutdown.retry.backoff.ms": 500,
@@ -179,7 +179,7 @@ def _migration_settings(state: SandboxState, node: Node) -> dict[str, object]:
     """Return the settings of a broker or controller during a migration from ZooKeeper to KRaft."""
     settings: dict[str, object] = {
         "zookeeper.metadata.migration.enable": "true",
-        "zookeeper.connect": servers_of(state, Role.ZOOKEEPER),
+        "zookeeper.connect": role_addresses(state, Role.ZOOKEEPER),
         "controller.quorum.voters": _format_voters(state),
         "controller.listener.names": "CONTROLLER",
         "listener.security.protocol.map": f"CONTROLLER:PLAINTEXT,{_format_protocol_map(state)}",
@@ -192,7 +192,7 @@ def _migration_settings(state: SandboxState, node: Node) -> dict[str, object]:
 
 def _format_listeners(state: SandboxState, node: Node) -> str:
     """Return a broker's client listeners as a value for `listeners`."""
-    ports = {"PLAINTEXT": node.port, **listens_on(state, node)}
+    ports = {"PLAINTEXT": node.port, **listener_ports(state, node)}
     return ",".join(f"{name}://{HOST}:{port}" for name, port in ports.items())
 
 

@@ -12,7 +12,7 @@ _MAX_POLL_INTERVAL_MS: Final = 24 * 3_600_000
 
 
 @frozen
-class Reader:
+class SampleConsumer:
     """The behavior of a sample consumer, which is the only member of its group."""
 
     group: str
@@ -25,14 +25,14 @@ class Reader:
     """The fraction of the topic that is committed when no live consumer runs."""
 
 
-READERS: Final = (
-    Reader("shipping", "orders"),
-    Reader("billing", "orders", pause_s=1.0, part=0.6),
-    Reader("reports", "payments", stops_after=20, part=0.1),
+SAMPLE_CONSUMERS: Final = (
+    SampleConsumer("shipping", "orders"),
+    SampleConsumer("billing", "orders", pause_s=1.0, part=0.6),
+    SampleConsumer("reports", "payments", stops_after=20, part=0.1),
 )
 
 
-async def keep_reading(servers: str, reader: Reader) -> None:
+async def consume_forever(servers: str, reader: SampleConsumer) -> None:
     """Run a sample consumer until cancelled, committing after each record."""
     consumer = _create_consumer(servers, reader, reader.topic)
     await consumer.start()
@@ -48,7 +48,7 @@ async def keep_reading(servers: str, reader: Reader) -> None:
         await consumer.stop()
 
 
-async def commit_part(servers: str, reader: Reader) -> None:
+async def commit_partial_offsets(servers: str, reader: SampleConsumer) -> None:
     """Commit offsets as if the group had consumed the fraction `reader.part` of each partition."""
     from aiokafka import TopicPartition
 
@@ -66,7 +66,7 @@ async def commit_part(servers: str, reader: Reader) -> None:
         await consumer.stop()
 
 
-def _create_consumer(servers: str, reader: Reader, *topics: str) -> Any:
+def _create_consumer(servers: str, reader: SampleConsumer, *topics: str) -> Any:
     """Create an aiokafka consumer in the sample consumer's group, with auto-commit disabled."""
     from aiokafka import AIOKafkaConsumer
 

@@ -7,28 +7,30 @@ from types import MappingProxyType
 from typing import Final
 
 from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec, Security
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
 
-NEWEST: Final[Mapping[Mode, str]] = MappingProxyType({Mode.KRAFT: "4.4.0", Mode.ZOOKEEPER: "3.9.2"})
+NEWEST: Final[Mapping[SandboxMode, str]] = MappingProxyType(
+    {SandboxMode.KRAFT: "4.4.0", SandboxMode.ZOOKEEPER: "3.9.2"}
+)
 """The default version for each mode. 3.9 is the last version that supports ZooKeeper."""
 
-VERSIONS: Final[Mapping[str, tuple[Mode, ...]]] = MappingProxyType({
-    "2.4.1": (Mode.ZOOKEEPER,),
-    "2.8.2": (Mode.ZOOKEEPER,),
-    "3.3.2": (Mode.KRAFT, Mode.ZOOKEEPER),
-    "3.6.2": (Mode.KRAFT, Mode.ZOOKEEPER),
-    "3.9.2": (Mode.KRAFT, Mode.ZOOKEEPER),
-    "4.0.1": (Mode.KRAFT,),
-    "4.1.1": (Mode.KRAFT,),
-    "4.4.0": (Mode.KRAFT,),
+VERSIONS: Final[Mapping[str, tuple[SandboxMode, ...]]] = MappingProxyType({
+    "2.4.1": (SandboxMode.ZOOKEEPER,),
+    "2.8.2": (SandboxMode.ZOOKEEPER,),
+    "3.3.2": (SandboxMode.KRAFT, SandboxMode.ZOOKEEPER),
+    "3.6.2": (SandboxMode.KRAFT, SandboxMode.ZOOKEEPER),
+    "3.9.2": (SandboxMode.KRAFT, SandboxMode.ZOOKEEPER),
+    "4.0.1": (SandboxMode.KRAFT,),
+    "4.1.1": (SandboxMode.KRAFT,),
+    "4.4.0": (SandboxMode.KRAFT,),
 })  # fmt: skip
 """Every version that has a lock file, with the modes that it supports. In 2.8, KRaft was only a preview."""
 
-_MODE_LABELS: Final = {Mode.KRAFT: "KRaft", Mode.ZOOKEEPER: "ZooKeeper"}
+_MODE_LABELS: Final = {SandboxMode.KRAFT: "KRaft", SandboxMode.ZOOKEEPER: "ZooKeeper"}
 _MIN_DYNAMIC_QUORUM_VERSION: Final = (3, 9)
 """The first version that can add and remove controllers (KIP-853). Before it, every node's config lists them all."""
 _MIN_MIGRATION_VERSION: Final = (3, 6)
-_MIN_SECURED_VERSIONS: Final = {Mode.ZOOKEEPER: (3, 3), Mode.KRAFT: (3, 5)}
+_MIN_SECURED_VERSIONS: Final = {SandboxMode.ZOOKEEPER: (3, 3), SandboxMode.KRAFT: (3, 5)}
 """The first version in each mode that reads PEM files with unencrypted keys and creates SCRAM users through the API.
 """
 
@@ -41,7 +43,7 @@ def exact_version(asked: str) -> str:
     raise SandboxError(f"Kafka {asked} is not available in the sandbox; choose one of {', '.join(VERSIONS)}")
 
 
-def version_of(spec: SandboxSpec) -> str:
+def resolve_version(spec: SandboxSpec) -> str:
     """Return the exact Kafka version for a new sandbox.
 
     Raises SandboxError if the version is unavailable, or does not support the spec's mode or security.
@@ -52,7 +54,10 @@ def version_of(spec: SandboxSpec) -> str:
         raise SandboxError(
             f"the sandbox cannot run Kafka {version} with {_MODE_LABELS[spec.mode]}; choose one of {supported}"
         )
-    if spec.security is not Security.PLAINTEXT and _parse_version(version) < _MIN_SECURED_VERSIONS[spec.mode]:
+    if (
+        spec.security is not SandboxSecurity.PLAINTEXT
+        and _parse_version(version) < _MIN_SECURED_VERSIONS[spec.mode]
+    ):
         oldest = ".".join(map(str, _MIN_SECURED_VERSIONS[spec.mode]))
         raise SandboxError(
             f"--security requires Kafka {oldest} or newer with {_MODE_LABELS[spec.mode]}, not {version}"

@@ -9,14 +9,19 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.sandbox.artifacts.class_archives import is_recording, keep_recorded
-from ktui.adapters.sandbox.errors import NodeFailed
+from ktui.adapters.sandbox.artifacts.class_archives import cache_recorded_archive, is_recording
+from ktui.adapters.sandbox.errors import NodeFailedError
 from ktui.adapters.sandbox.launch import Runtime, server_command, server_environment
-from ktui.adapters.sandbox.layout import log_file, temporary_folder
+from ktui.adapters.sandbox.layout import log_file, node_temp_dir
 from ktui.adapters.sandbox.nodes import processes
-from ktui.adapters.sandbox.nodes.processes import Life
-from ktui.adapters.sandbox.nodes.quotes import quote, size_of, written
-from ktui.adapters.sandbox.nodes.serving import accepts, brokers_known_to, worker_serves, zookeeper_serves
+from ktui.adapters.sandbox.nodes.processes import ProcessState
+from ktui.adapters.sandbox.nodes.quotes import error_excerpt, log_size, read_log_tail
+from ktui.adapters.sandbox.nodes.serving import (
+    brokers_known_to,
+    is_listening,
+    is_worker_ready,
+    is_zookeeper_ready,
+)
 from ktui.adapters.sandbox.spec import HOST, Role
 from ktui.adapters.sandbox.state import Node
 
@@ -44,7 +49,7 @@ controllers need ZooKeeper.
 
 
 @dataclass(slots=True)
-class Started:
+class StartedServer:
     """A server that has been launched. Its output starts at the byte offset `log_start` of its log file."""
 
     node: Node
@@ -52,34 +57,34 @@ class Started:
     retries: int = 2
 
 
-def start(runtime: Runtime, data_dir: Path, node: Node) -> Started:
+def start(runtime: Runtime, data_dir: Path, node: Node) -> StartedServer:
     """Launch the server of a node that has no process, without waiting until it is ready."""
-    log, temporary = log_file(data_dir, node), temporary_folder(data_dir, node)
+    log, temporary = log_file(data_dir, node), node_temp_dir(data_dir, node)
     log.parent.mkdir(parents=True, exist_ok=True)
     shutil.rmtree(temporary, ignore_errors=True)
     temporary.mkdir(parents=True)
-    log_start = size_of(log)
+    log_start = log_size(log)
     command = server_command(runtime, data_dir, node, may_record=node.is_first)
     process = processes.spawn(command, log, server_environment())
-    return Started(replace(node, process=process, is_wanted=True), log_start)
+    return StartedServer(replace(node, process=process, is_wanted=True), log_start)
 
 
-def running(data_dir: Path, node: Node) -> Started:
+def track_running(data_dir: Path, node: Node) -> StartedServer:
     """Return a handle for waiting on a server that is already running."""
-    return Started(node, size_of(log_file(data_dir, node)))
+    return StartedServer(node, log_size(log_file(data_dir, node)))
 
 
 def wait_until_serving(
-    started: Sequence[Started],
+    started: Sequence[StartedServer],
     brokers: Collection[int],
     *,
     data_dir: Path,
     progress: Progress,
-    start_again: Callable[[Started], Started],
+    start_again: Callable[[StartedServer], StartedServer],
 ) -> None:
     """Wait until every server is ready, and every broker among them knows all of `brokers`.
 
-    Raises `NodeFailed` if a server exits or is not ready in time.
+    Raises `NodeFailedError` if a server exits or is not ready in time.
     """
     deadline = time.monotonic() + START_TIMEOUT_S
     waiting = list(started)
@@ -88,51 +93,51 @@ def wait_until_serving(
             if _is_ready(server.node, brokers):
                 waiting.remove(server)
                 progress(f"{server.node.name} is listening on {HOST}:{server.node.port}")
-            elif processes.life_of(server.node.process) is Life.GONE:
+            elif processes.process_state(server.node.process) is ProcessState.GONE:
                 waiting[waiting.index(server)] = _restart_or_raise(server, data_dir, start_again)
         if waiting and time.monotonic() > deadline:
             late = waiting[0]
-            excerpt = quote(log_file(data_dir, late.node), late.log_start)
-            raise NodeFailed(
+            excerpt = error_excerpt(log_file(data_dir, late.node), late.log_start)
+            raise NodeFailedError(
                 late.node.name, f"is still not ready after {START_TIMEOUT_S:.0f} s", quote=excerpt
             )
         time.sleep(_POLL_INTERVAL_S if waiting else 0)
 
 
-def end_all(data_dir: Path, nodes: Sequence[Node], progress: Progress) -> None:
+def stop_all(data_dir: Path, nodes: Sequence[Node], progress: Progress) -> None:
     """Stop the nodes' servers in dependency order.
 
     Controllers that have lost their majority would wait seconds for it in vain, so they get a short grace
     period. Their log is designed to survive a kill.
     """
-    if any(node.process and is_recording(temporary_folder(data_dir, node)) for node in nodes):
+    if any(node.process and is_recording(node_temp_dir(data_dir, node)) for node in nodes):
         progress("caching Java classes (first run only), so that later starts take half the time")
     for role in _STOP_ORDER:
         grace_s = _CONTROLLERS_GRACE_S if role is Role.CONTROLLER else _STOP_GRACE_S
         dedicated = [node for node in nodes if node.role is role and not node.controller_port]
-        end_together(data_dir, dedicated, grace_s)
+        stop_together(data_dir, dedicated, grace_s)
     # A broker's controlled shutdown needs the quorum, which only the first combined node is sure to have.
     combined = [node for node in nodes if node.controller_port]
-    end_together(data_dir, combined[:1])
-    end_together(data_dir, combined[1:], _COMBINED_GRACE_S)
+    stop_together(data_dir, combined[:1])
+    stop_together(data_dir, combined[1:], _COMBINED_GRACE_S)
 
 
-def end_together(data_dir: Path, nodes: Sequence[Node], grace_s: float = _STOP_GRACE_S) -> None:
+def stop_together(data_dir: Path, nodes: Sequence[Node], grace_s: float = _STOP_GRACE_S) -> None:
     """Send SIGTERM to all nodes at once, then wait for each. Kill servers that are suspended or exceed the
     grace period.
     """
     running = [(node, node.process) for node in nodes if node.process]
     for _, process in running:
-        if processes.life_of(process) is Life.SUSPENDED:
+        if processes.process_state(process) is ProcessState.SUSPENDED:
             processes.kill(process)
         else:
-            processes.send(process, processes.TERMINATE)
+            processes.send_signal(process, processes.TERMINATE)
     signalled_at = time.monotonic()
     for node, process in running:
-        temporary = temporary_folder(data_dir, node)
+        temporary = node_temp_dir(data_dir, node)
         node_grace_s = _ARCHIVE_GRACE_S if is_recording(temporary) else grace_s
         if processes.wait_until_gone(process, max(0.0, signalled_at + node_grace_s - time.monotonic())):
-            keep_recorded(temporary)
+            cache_recorded_archive(temporary)
         else:
             processes.kill(process)
 
@@ -143,23 +148,25 @@ def _is_ready(node: Node, brokers: Collection[int]) -> bool:
         case Role.BROKER:
             return brokers_known_to(node.port).issuperset({node.id, *brokers})
         case Role.CONTROLLER:
-            return accepts(node.port)
+            return is_listening(node.port)
         case Role.ZOOKEEPER:
-            return zookeeper_serves(node.port)
+            return is_zookeeper_ready(node.port)
         case Role.CONNECT:
-            return worker_serves(node.port)
+            return is_worker_ready(node.port)
 
 
-def _restart_or_raise(server: Started, data_dir: Path, start_again: Callable[[Started], Started]) -> Started:
-    """Restart a server that exited with a transient error. Otherwise raise `NodeFailed` with a log excerpt."""
+def _restart_or_raise(
+    server: StartedServer, data_dir: Path, start_again: Callable[[StartedServer], StartedServer]
+) -> StartedServer:
+    """Restart a server that exited with a transient error. Otherwise raise `NodeFailedError` with a log excerpt."""
     log = log_file(data_dir, server.node)
-    output = written(log, server.log_start)
+    output = read_log_tail(log, server.log_start)
     if server.retries and any(message in output for message in _TRANSIENT_ERRORS):
         return replace(start_again(server), retries=server.retries - 1)
     is_port_taken = "Address already in use" in output or "BindException" in output
-    raise NodeFailed(
+    raise NodeFailedError(
         server.node.name,
         "exited during startup",
-        quote=quote(log, server.log_start),
+        quote=error_excerpt(log, server.log_start),
         is_port_taken=is_port_taken,
     )

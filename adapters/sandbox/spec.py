@@ -15,10 +15,10 @@ from ktui.frozen import frozen
 HOST: Final = "127.0.0.1"
 DEFAULT_BROKERS: Final = 3
 DEFAULT_CONTROLLERS: Final = 3
-MOST_NODES: Final = 30
+MAX_NODES: Final = 30
 
 
-class Mode(StrEnum):
+class SandboxMode(StrEnum):
     """The metadata mode of a sandbox: KRaft or ZooKeeper."""
 
     KRAFT = "kraft"
@@ -44,7 +44,7 @@ class NodeState(StrEnum):
     HUNG = "hung"
 
 
-class Fault(StrEnum):
+class FaultAction(StrEnum):
     """A fault or recovery action that can be applied to a node."""
 
     KILL = "kill"
@@ -54,7 +54,7 @@ class Fault(StrEnum):
     STOP = "stop"
 
 
-class Security(StrEnum):
+class SandboxSecurity(StrEnum):
     """The ways in which clients can connect. Brokers always use PLAINTEXT with each other and with controllers."""
 
     PLAINTEXT = "PLAINTEXT"
@@ -66,14 +66,14 @@ class Security(StrEnum):
 class SandboxSpec:
     """The configuration of a sandbox to start."""
 
-    mode: Mode
+    mode: SandboxMode
     data_dir: Path
     brokers: int = DEFAULT_BROKERS
     controllers: int | None = None
     """The number of KRaft controllers or ZooKeeper servers. None means three controllers or one ZooKeeper server."""
     properties: Mapping[str, str] = field(default_factory=lambda: MappingProxyType({}))
     """The server properties that override the defaults for brokers and KRaft controllers."""
-    security: Security = Security.PLAINTEXT
+    security: SandboxSecurity = SandboxSecurity.PLAINTEXT
     kafka_version: str | None = None
     """A version such as `3.6` or `3.6.2`. None means the existing sandbox's version, or the newest for the mode."""
     connect_workers: int = 0
@@ -88,7 +88,7 @@ class SandboxSpec:
             return self.controllers
         if self.is_combined:
             return min(DEFAULT_CONTROLLERS, self.brokers)
-        return DEFAULT_CONTROLLERS if self.mode is Mode.KRAFT else 1
+        return DEFAULT_CONTROLLERS if self.mode is SandboxMode.KRAFT else 1
 
 
 @frozen(kw_only=True)
@@ -108,7 +108,7 @@ class NodeStatus:
 
 
 @frozen
-class Way:
+class ConnectionMethod:
     """The bootstrap servers and client properties for one way to connect to a secured sandbox."""
 
     name: str
@@ -123,13 +123,13 @@ class Way:
 class SandboxStatus:
     """The current status of a sandbox. Addresses are comma-separated `host:port` lists."""
 
-    mode: Mode
+    mode: SandboxMode
     data_dir: Path
     nodes: tuple[NodeStatus, ...]
     bootstrap_servers: str
     bootstrap_controllers: str | None
     zookeeper: str | None
-    ways: tuple[Way, ...] = ()
+    ways: tuple[ConnectionMethod, ...] = ()
     """The connection methods of a secured sandbox, in addition to PLAINTEXT."""
     kafka_connect: str | None = None
     """The URL of a Connect worker, or None if the sandbox has none."""

@@ -9,19 +9,19 @@ from pathlib import Path
 from typing import Any, Final
 
 from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.spec import Mode, Role, SandboxSpec, Security
+from ktui.adapters.sandbox.spec import Role, SandboxMode, SandboxSecurity, SandboxSpec
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 STATE_FILE: Final = "sandbox.json"
 FIRST_CONTROLLER: Final = 101
 _FORMAT_VERSION: Final = 1
-_LEGACY_KAFKA_VERSIONS: Final = {Mode.KRAFT: "4.4.0", Mode.ZOOKEEPER: "3.9.2"}
+_LEGACY_KAFKA_VERSIONS: Final = {SandboxMode.KRAFT: "4.4.0", SandboxMode.ZOOKEEPER: "3.9.2"}
 """The Kafka versions that sandboxes ran before state files recorded a version."""
 
 
 @frozen(kw_only=True)
-class Process:
+class ProcessIdentity:
     """A process ID with its start time, which distinguishes the process from a later one that reuses the ID."""
 
     pid: int
@@ -45,7 +45,7 @@ class Node:
     """Set on a combined node: a broker that is also a KRaft controller."""
     directory_id: str = ""
     """The ID of a KRaft node's log directory."""
-    process: Process | None = None
+    process: ProcessIdentity | None = None
     is_wanted: bool = False
     """Whether the node was started and not stopped since. If such a node has no process, it was killed."""
 
@@ -60,14 +60,14 @@ class Node:
 class SandboxState:
     """The contents of a sandbox's state file."""
 
-    mode: Mode
+    mode: SandboxMode
     cluster_id: str
-    security: Security
+    security: SandboxSecurity
     nodes: tuple[Node, ...]
     kafka_version: str
     properties: dict[str, str] = field(default_factory=dict)
     is_formatted: bool = False
-    owner: Process | None = None
+    owner: ProcessIdentity | None = None
     """The process that is responsible for stopping the sandbox, or None if it was left running on purpose."""
 
     def nodes_with_role(self, role: Role) -> tuple[Node, ...]:
@@ -83,7 +83,7 @@ class SandboxState:
     @property
     def is_migrating(self) -> bool:
         """Return whether this is a ZooKeeper cluster that is migrating to KRaft controllers."""
-        return self.mode is Mode.ZOOKEEPER and bool(self.nodes_with_role(Role.CONTROLLER))
+        return self.mode is SandboxMode.ZOOKEEPER and bool(self.nodes_with_role(Role.CONTROLLER))
 
     def with_node(self, changed: Node) -> SandboxState:
         """Return a copy in which `changed` replaces the node with the same name."""
@@ -93,7 +93,9 @@ class SandboxState:
 
     def spec(self, data_dir: Path) -> SandboxSpec:
         """Rebuild the spec from which this sandbox was created."""
-        coordinators = self.nodes_with_role(Role.ZOOKEEPER) if self.mode is Mode.ZOOKEEPER else self.voters
+        coordinators = (
+            self.nodes_with_role(Role.ZOOKEEPER) if self.mode is SandboxMode.ZOOKEEPER else self.voters
+        )
         return SandboxSpec(
             self.mode,
             data_dir,
@@ -136,11 +138,11 @@ def _parse_state(raw: dict[str, Any]) -> SandboxState:
     """Build the state from the file's JSON. Raises KeyError, TypeError or ValueError if it is invalid."""
     if raw["format"] != _FORMAT_VERSION:
         raise ValueError(raw["format"])
-    mode = Mode(raw["mode"])
+    mode = SandboxMode(raw["mode"])
     return SandboxState(
         mode=mode,
         cluster_id=raw["cluster_id"],
-        security=Security(raw["security"]),
+        security=SandboxSecurity(raw["security"]),
         nodes=tuple(_parse_node(node) for node in raw["nodes"]),
         kafka_version=raw.get("kafka_version", _LEGACY_KAFKA_VERSIONS[mode]),
         properties=dict(raw["properties"]),
@@ -165,6 +167,6 @@ def _parse_node(raw: dict[str, Any]) -> Node:
     )
 
 
-def _parse_process(raw: dict[str, Any] | None) -> Process | None:
+def _parse_process(raw: dict[str, Any] | None) -> ProcessIdentity | None:
     """Build a process identity from its JSON object in the state file, or return None for null."""
-    return None if raw is None else Process(pid=raw["pid"], started=raw["started"])
+    return None if raw is None else ProcessIdentity(pid=raw["pid"], started=raw["started"])

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from ktui.adapters.sandbox.layout import controller_servers, servers_of
+from ktui.adapters.sandbox.layout import controller_servers, role_addresses
 from ktui.adapters.sandbox.nodes import processes
-from ktui.adapters.sandbox.nodes.processes import Life
-from ktui.adapters.sandbox.security.secured_files import ways_of
-from ktui.adapters.sandbox.spec import HOST, Mode, NodeState, NodeStatus, Role, SandboxStatus
+from ktui.adapters.sandbox.nodes.processes import ProcessState
+from ktui.adapters.sandbox.security.secured_files import connection_methods
+from ktui.adapters.sandbox.spec import HOST, NodeState, NodeStatus, Role, SandboxMode, SandboxStatus
 from ktui.adapters.sandbox.state import Node, SandboxState
 
 
-def status_of(data_dir: Path, mode: Mode, state: SandboxState | None) -> SandboxStatus:
+def inspect_sandbox(data_dir: Path, mode: SandboxMode, state: SandboxState | None) -> SandboxStatus:
     """Check every process in `state` and return the sandbox's status. `mode` is used only if `state` is None."""
     if state is None:
         return SandboxStatus(
@@ -25,15 +25,15 @@ def status_of(data_dir: Path, mode: Mode, state: SandboxState | None) -> Sandbox
             zookeeper=None,
         )
     nodes = tuple(_inspect_node(node) for node in state.nodes)
-    has_owner_exited = state.owner is not None and processes.life_of(state.owner) is Life.GONE
+    has_owner_exited = state.owner is not None and processes.process_state(state.owner) is ProcessState.GONE
     return SandboxStatus(
         mode=state.mode,
         data_dir=data_dir,
         nodes=nodes,
-        bootstrap_servers=servers_of(state, Role.BROKER),
+        bootstrap_servers=role_addresses(state, Role.BROKER),
         bootstrap_controllers=controller_servers(state) or None,
-        zookeeper=servers_of(state, Role.ZOOKEEPER) or None,
-        ways=ways_of(data_dir, state),
+        zookeeper=role_addresses(state, Role.ZOOKEEPER) or None,
+        ways=connection_methods(data_dir, state),
         kafka_connect=_worker_url(nodes),
         kafka_version=state.kafka_version,
         is_orphaned=has_owner_exited and any(node.pid is not None for node in nodes),
@@ -52,25 +52,25 @@ def _worker_url(nodes: Sequence[NodeStatus]) -> str | None:
 
 def _inspect_node(node: Node) -> NodeStatus:
     """Check a node's process and return the node's status."""
-    life = processes.life_of(node.process)
+    life = processes.process_state(node.process)
     return NodeStatus(
         name=node.name,
         role=node.role,
         id=node.id,
         host=HOST,
         port=node.port,
-        pid=node.process.pid if node.process and life is not Life.GONE else None,
+        pid=node.process.pid if node.process and life is not ProcessState.GONE else None,
         state=_node_state(node, life),
         controller_port=node.controller_port,
     )
 
 
-def _node_state(node: Node, life: Life) -> NodeState:
+def _node_state(node: Node, life: ProcessState) -> NodeState:
     """Map a process state to a node state. A node without a process counts as killed if it should be running."""
     match life:
-        case Life.RUNNING:
+        case ProcessState.RUNNING:
             return NodeState.RUNNING
-        case Life.SUSPENDED:
+        case ProcessState.SUSPENDED:
             return NodeState.HUNG
-        case Life.GONE:
+        case ProcessState.GONE:
             return NodeState.KILLED if node.is_wanted else NodeState.STOPPED

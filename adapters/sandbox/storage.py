@@ -17,11 +17,11 @@ from typing import Final
 from ktui.adapters.sandbox.connect.worker_properties import worker_properties
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
-from ktui.adapters.sandbox.layout import config_file, data_folder
+from ktui.adapters.sandbox.layout import config_file, node_data_dir
 from ktui.adapters.sandbox.properties import properties_text, server_properties, zookeeper_properties
 from ktui.adapters.sandbox.releases import has_dynamic_quorum
-from ktui.adapters.sandbox.security.secured_files import passwords_of
-from ktui.adapters.sandbox.spec import HOST, Mode, Role
+from ktui.adapters.sandbox.security.secured_files import read_passwords
+from ktui.adapters.sandbox.spec import HOST, Role, SandboxMode
 from ktui.adapters.sandbox.state import Node, SandboxState
 
 _METADATA_DIR: Final = "__cluster_metadata-0"
@@ -31,7 +31,7 @@ _FORMAT_TIMEOUT_S: Final = 120
 
 def write_configs(data_dir: Path, state: SandboxState) -> None:
     """Write the properties file of every node, replacing the files from earlier starts."""
-    passwords = passwords_of(data_dir, state)
+    passwords = read_passwords(data_dir, state)
     for node in state.nodes:
         path = config_file(data_dir, node)
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -49,34 +49,35 @@ def format_storage(runtime: Runtime, data_dir: Path, state: SandboxState) -> Non
     """Create and format the data directories of all nodes, deleting any partial ones first."""
     shutil.rmtree(data_dir / "data", ignore_errors=True)
     for node in state.nodes:
-        data_folder(data_dir, node).mkdir(parents=True)
-    if state.mode is Mode.ZOOKEEPER:
+        node_data_dir(data_dir, node).mkdir(parents=True)
+    if state.mode is SandboxMode.ZOOKEEPER:
         for node in state.nodes_with_role(Role.ZOOKEEPER):
-            (data_folder(data_dir, node) / "myid").write_text(f"{node.id}\n", encoding="ascii")
+            (node_data_dir(data_dir, node) / "myid").write_text(f"{node.id}\n", encoding="ascii")
         return
     first, *others = state.voters
     if has_dynamic_quorum(state.kafka_version):
         _run_format(runtime, data_dir, state, first, (first, *others))
         for node in others:
             shutil.copytree(
-                data_folder(data_dir, first) / _METADATA_DIR, data_folder(data_dir, node) / _METADATA_DIR
+                node_data_dir(data_dir, first) / _METADATA_DIR, node_data_dir(data_dir, node) / _METADATA_DIR
             )
     else:
         _run_format(runtime, data_dir, state, first, ())
         for node in others:
             shutil.copy(
-                data_folder(data_dir, first) / _BOOTSTRAP_FILE, data_folder(data_dir, node) / _BOOTSTRAP_FILE
+                node_data_dir(data_dir, first) / _BOOTSTRAP_FILE,
+                node_data_dir(data_dir, node) / _BOOTSTRAP_FILE,
             )
     for node in {*others, *state.nodes_with_role(Role.BROKER)} - {first}:
         _write_meta_properties(data_dir, state, node)
 
 
-def cluster_id_of(data_dir: Path, state: SandboxState) -> str:
+def read_stored_cluster_id(data_dir: Path, state: SandboxState) -> str:
     """Read a ZooKeeper cluster's ID from its first broker's `meta.properties`.
 
     Raises SandboxError if there is no ID, as is the case before the brokers have run.
     """
-    path = data_folder(data_dir, state.nodes_with_role(Role.BROKER)[0]) / "meta.properties"
+    path = node_data_dir(data_dir, state.nodes_with_role(Role.BROKER)[0]) / "meta.properties"
     try:
         lines = path.read_text(encoding="ascii").splitlines()
         return next(line.partition("=")[2] for line in lines if line.startswith("cluster.id="))
@@ -89,7 +90,7 @@ def format_migrating_controller(runtime: Runtime, data_dir: Path, state: Sandbox
     its config.
     """
     (node,) = state.nodes_with_role(Role.CONTROLLER)
-    data_folder(data_dir, node).mkdir(parents=True)
+    node_data_dir(data_dir, node).mkdir(parents=True)
     _run_format(runtime, data_dir, state, node, ())
 
 
@@ -132,5 +133,5 @@ def _write_meta_properties(data_dir: Path, state: SandboxState, node: Node) -> N
         "node.id": str(node.id),
         "directory.id": node.directory_id,
     }
-    path = data_folder(data_dir, node) / "meta.properties"
+    path = node_data_dir(data_dir, node) / "meta.properties"
     path.write_text(properties_text(meta), encoding="ascii")

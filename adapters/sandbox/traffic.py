@@ -15,7 +15,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.readers import READERS, commit_part, keep_reading
+from ktui.adapters.sandbox.readers import SAMPLE_CONSUMERS, commit_partial_offsets, consume_forever
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
@@ -33,7 +33,7 @@ _ABORT_EVERY: Final = 5
 
 
 @frozen
-class Stream:
+class SampleTopic:
     """The settings of a sample topic, and how records are produced to it."""
 
     topic: str
@@ -46,15 +46,15 @@ class Stream:
     is_written: bool = True
 
 
-STREAMS: Final = (
-    Stream("orders", 6, 3, "lz4", min_isr=2),
-    Stream("payments", 3, 3, "zstd", is_transactional=True, min_isr=2),
-    Stream("clicks", 12, 2, "gzip", has_keys=False),
-    Stream("stock", 4, 2, "snappy"),
-    Stream("audit", 1, 1, None),
-    Stream("orders-old", 3, 3, None, is_written=False),
+SAMPLE_TOPICS: Final = (
+    SampleTopic("orders", 6, 3, "lz4", min_isr=2),
+    SampleTopic("payments", 3, 3, "zstd", is_transactional=True, min_isr=2),
+    SampleTopic("clicks", 12, 2, "gzip", has_keys=False),
+    SampleTopic("stock", 4, 2, "snappy"),
+    SampleTopic("audit", 1, 1, None),
+    SampleTopic("orders-old", 3, 3, None, is_written=False),
 )
-WRITTEN: Final = tuple(stream for stream in STREAMS if stream.is_written)
+ACTIVE_TOPICS: Final = tuple(stream for stream in SAMPLE_TOPICS if stream.is_written)
 
 
 class Traffic:
@@ -90,15 +90,17 @@ class Traffic:
 
     async def _run(self) -> None:
         """Create the sample topics, then run all producers and consumers until cancelled."""
-        await _retry_forever(lambda: _create_topics(self._servers, self._brokers, STREAMS))
-        producers = [_retry_forever(partial(self._produce_forever, stream)) for stream in WRITTEN]
-        consumers = [_retry_forever(partial(keep_reading, self._servers, reader)) for reader in READERS]
+        await _retry_forever(lambda: _create_topics(self._servers, self._brokers, SAMPLE_TOPICS))
+        producers = [_retry_forever(partial(self._produce_forever, stream)) for stream in ACTIVE_TOPICS]
+        consumers = [
+            _retry_forever(partial(consume_forever, self._servers, reader)) for reader in SAMPLE_CONSUMERS
+        ]
         await asyncio.gather(*producers, *consumers)
 
-    async def _produce_forever(self, stream: Stream) -> None:
+    async def _produce_forever(self, stream: SampleTopic) -> None:
         """Produce to a topic until cancelled. Create the topic first, in case it has been deleted."""
         await _create_topics(self._servers, self._brokers, [stream])
-        await write(self._servers, stream, rounds=None)
+        await produce_samples(self._servers, stream, rounds=None)
 
 
 async def _retry_forever(work: Callable[[], Coroutine[Any, Any, None]]) -> None:
@@ -122,16 +124,19 @@ def write_burst(bootstrap_servers: str, brokers: int) -> int:
     """
     from aiokafka.errors import KafkaError
 
-    rounds = _BURST_RECORDS // len(WRITTEN)
+    rounds = _BURST_RECORDS // len(ACTIVE_TOPICS)
 
     async def run_burst() -> None:
         """Create the topics, produce the records and commit the sample groups' offsets."""
-        await _create_topics(bootstrap_servers, brokers, STREAMS)
+        await _create_topics(bootstrap_servers, brokers, SAMPLE_TOPICS)
         await asyncio.gather(
-            *(write(bootstrap_servers, stream, rounds=rounds, pause_s=0) for stream in WRITTEN)
+            *(
+                produce_samples(bootstrap_servers, stream, rounds=rounds, pause_s=0)
+                for stream in ACTIVE_TOPICS
+            )
         )
-        for reader in READERS:
-            await commit_part(bootstrap_servers, reader)
+        for reader in SAMPLE_CONSUMERS:
+            await commit_partial_offsets(bootstrap_servers, reader)
 
     try:
         asyncio.run(asyncio.wait_for(run_burst(), 3 * _TIMEOUT_S))
@@ -139,10 +144,12 @@ def write_burst(bootstrap_servers: str, brokers: int) -> int:
         raise SandboxError(
             f"the sandbox is running, but its sample traffic could not be produced: {error}"
         ) from error
-    return rounds * len(WRITTEN)
+    return rounds * len(ACTIVE_TOPICS)
 
 
-async def write(servers: str, stream: Stream, *, rounds: int | None, pause_s: float = _PAUSE_S) -> None:
+async def produce_samples(
+    servers: str, stream: SampleTopic, *, rounds: int | None, pause_s: float = _PAUSE_S
+) -> None:
     """Produce one record or transaction per round. Run until cancelled if `rounds` is None."""
     async with _create_producer(servers, stream) as producer:
         for number in itertools.count() if rounds is None else range(rounds):
@@ -150,7 +157,7 @@ async def write(servers: str, stream: Stream, *, rounds: int | None, pause_s: fl
             await asyncio.sleep(pause_s)
 
 
-async def _create_topics(servers: str, brokers: int, streams: Sequence[Stream]) -> None:
+async def _create_topics(servers: str, brokers: int, streams: Sequence[SampleTopic]) -> None:
     """Create the missing topics, and wait until each has a partition with a leader."""
     from aiokafka.admin import AIOKafkaAdminClient
 
@@ -167,7 +174,7 @@ async def _create_topics(servers: str, brokers: int, streams: Sequence[Stream]) 
         await admin.close()
 
 
-async def _find_unready_topics(admin: Any, streams: Sequence[Stream]) -> list[Stream]:
+async def _find_unready_topics(admin: Any, streams: Sequence[SampleTopic]) -> list[SampleTopic]:
     """Return the sample topics that are missing or have no partition leader.
 
     This describes all topics, because a request that names a topic may create it.
@@ -181,7 +188,7 @@ async def _find_unready_topics(admin: Any, streams: Sequence[Stream]) -> list[St
     return [stream for stream in streams if leader_counts.get(stream.topic, 0) < 1]
 
 
-def _new_topic(stream: Stream, brokers: int) -> Any:
+def _new_topic(stream: SampleTopic, brokers: int) -> Any:
     """Build the `NewTopic` for a sample topic, capping its replicas and min ISR at the number of brokers."""
     from aiokafka.admin import NewTopic
 
@@ -193,7 +200,7 @@ def _new_topic(stream: Stream, brokers: int) -> Any:
     )
 
 
-def _create_producer(servers: str, stream: Stream) -> Any:
+def _create_producer(servers: str, stream: SampleTopic) -> Any:
     """Create an aiokafka producer with the topic's compression and transaction settings."""
     from aiokafka import AIOKafkaProducer
 
@@ -207,7 +214,7 @@ def _create_producer(servers: str, stream: Stream) -> Any:
     )
 
 
-async def _produce_round(producer: Any, stream: Stream, number: int) -> None:
+async def _produce_round(producer: Any, stream: SampleTopic, number: int) -> None:
     """Produce one record, or one transaction of two records. Every fifth transaction is aborted."""
     if not stream.is_transactional:
         await producer.send_and_wait(**_sample_record(stream, number))
@@ -221,7 +228,7 @@ async def _produce_round(producer: Any, stream: Stream, number: int) -> None:
         await producer.commit_transaction()
 
 
-def _sample_record(stream: Stream, number: int) -> dict[str, Any]:
+def _sample_record(stream: SampleTopic, number: int) -> dict[str, Any]:
     """Return the producer arguments for the sample order with this sequence number."""
     customer = f"c{40 + number * 7 % 10}"
     status = "failed" if number % 4 == 0 else "paid"
@@ -239,7 +246,7 @@ def _sample_record(stream: Stream, number: int) -> dict[str, Any]:
     }
 
 
-def _sample_headers(stream: Stream, number: int) -> Iterator[tuple[str, bytes]]:
+def _sample_headers(stream: SampleTopic, number: int) -> Iterator[tuple[str, bytes]]:
     """Yield a `source` header, and a `trace-id` header for every third record."""
     yield "source", b"ktui-sandbox"
     if number % 3 == 0:

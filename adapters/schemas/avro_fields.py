@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from ktui.adapters.schemas.field import Field, default_text
+from ktui.adapters.schemas.field import SchemaField, default_text
 
 
-def avro_fields(schema: Any, path: str = "") -> Iterator[tuple[str, Field]]:
+def avro_fields(schema: Any, path: str = "") -> Iterator[tuple[str, SchemaField]]:
     """Yield the path and description of every field in an Avro schema, including nested fields.
 
     Raises LookupError, TypeError or AttributeError if the schema is not valid Avro.
@@ -21,7 +21,7 @@ def avro_fields(schema: Any, path: str = "") -> Iterator[tuple[str, Field]]:
             for field in fields:
                 field_path = f"{path}.{field['name']}" if path else str(field["name"])
                 default = default_text(field["default"]) if "default" in field else None
-                yield field_path, Field(type_text(field["type"]), default)
+                yield field_path, SchemaField(format_avro_type(field["type"]), default)
                 yield from avro_fields(field["type"], field_path)
         case {"type": "array", "items": items}:
             yield from avro_fields(items, f"{path}[]")
@@ -48,7 +48,7 @@ def branch_path(union: list[Any], branch: Any, path: str) -> str:
     return f"{path}({str(branch['name']).rpartition('.')[2]})"
 
 
-def type_text(schema: Any) -> str:
+def format_avro_type(schema: Any) -> str:
     """Describe an Avro type in one line.
 
     >>> type_text(["null", {"type": "int", "logicalType": "date"}])
@@ -58,11 +58,11 @@ def type_text(schema: Any) -> str:
         case str():
             return schema
         case list():
-            return " | ".join(map(type_text, schema))
+            return " | ".join(map(format_avro_type, schema))
         case {"type": "array", "items": items}:
-            return f"array of {type_text(items)}"
+            return f"array of {format_avro_type(items)}"
         case {"type": "map", "values": values}:
-            return f"map of {type_text(values)}"
+            return f"map of {format_avro_type(values)}"
         case {"type": "enum", "name": name, "symbols": symbols}:
             return f"enum {name} ({', '.join(map(str, symbols))})"
         case {"type": "fixed", "name": name, "size": size}:
@@ -72,5 +72,5 @@ def type_text(schema: Any) -> str:
         case {"type": "record" | "error", "name": name}:
             return f"record {name}"
     logical = schema.get("logicalType")
-    text = type_text(schema["type"])
+    text = format_avro_type(schema["type"])
     return text if logical is None else f"{text} ({logical})"

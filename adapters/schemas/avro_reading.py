@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
-from ktui.adapters.schemas.avro_fields import branch_path, type_text
+from ktui.adapters.schemas.avro_fields import branch_path, format_avro_type
 
 _PROMOTIONS: Final = {
     "int": ("long", "float", "double"),
@@ -20,7 +20,7 @@ _PROMOTIONS: Final = {
 _NAMED_TYPES: Final = ("record", "error", "enum", "fixed")
 
 
-def obstacles(
+def find_incompatibilities(
     reader: Any, writer: Any, reader_uses: Sequence[Any] = (), writer_uses: Sequence[Any] = ()
 ) -> Iterator[tuple[str, str]]:
     """Yield the path and problem of each field that prevents `reader` from reading data written with `writer`.
@@ -138,7 +138,7 @@ def _resolve_type(schema: Any, known: dict[str, Any]) -> Any:
 
 def _type_kind(schema: Any) -> str:
     """Return a schema's Avro type, such as `record` or `int`, or the short name of an unresolved type."""
-    return str(schema["type"]) if isinstance(schema, dict) else type_text(schema).rpartition(".")[2]
+    return str(schema["type"]) if isinstance(schema, dict) else format_avro_type(schema).rpartition(".")[2]
 
 
 def _names_match(reader: Any, writer: Any) -> bool:

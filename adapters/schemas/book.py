@@ -11,32 +11,38 @@ from typing import Any, Final, NamedTuple
 from uuid import UUID
 
 from ktui.adapters.common.errors import AdapterError, ConfigError
-from ktui.adapters.records.decoding.registry_client import Failed, SchemaId
-from ktui.adapters.schemas.difference import FieldChange, differences, version_fields
-from ktui.adapters.schemas.subjects import SchemaSubject, SubjectRegistry, SubjectVersion, Version, in_thread
+from ktui.adapters.records.decoding.registry_client import RegistryError, SchemaId
+from ktui.adapters.schemas.difference import FieldChange, diff_fields, version_fields
+from ktui.adapters.schemas.subjects import (
+    SchemaSubject,
+    SchemaVersion,
+    SubjectRegistry,
+    SubjectVersion,
+    call_registry,
+)
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-PERIOD_S: Final = 30.0
+REFRESH_INTERVAL_S: Final = 30.0
 """The interval at which visible data is fetched again."""
-RETRY_S: Final = 5.0
+RETRY_INTERVAL_S: Final = 5.0
 """The interval at which the subject list is fetched again after a failure."""
-AT_ONCE: Final = 8
+MAX_CONCURRENT_REQUESTS: Final = 8
 
-Met = tuple[SchemaId, str]
+SchemaUsage = tuple[SchemaId, str]
 """A schema ID and a topic that has records written with that schema."""
 
 
-def read_schema_id(text: str) -> SchemaId:
+def parse_schema_id(text: str) -> SchemaId:
     """Parse a schema ID, which is either an integer or a UUID."""
     return UUID(text) if "-" in text else int(text)
 
 
 @frozen
-class SchemaPage:
+class SchemaVersionDetails:
     """One schema version with its display text, changes since the previous version, and referring versions."""
 
-    version: Version
+    version: SchemaVersion
     text: str
     """The schema text formatted for display."""
     before: int | None = None
@@ -55,7 +61,7 @@ class ShownSubjects:
     selected: str | None = None
     number: int | None = None
     """The version of the selected subject, or None for the latest."""
-    met: Collection[Met] = ()
+    met: Collection[SchemaUsage] = ()
 
 
 class _Request(NamedTuple):
@@ -82,8 +88,8 @@ class SubjectCache:
     ) -> None:
         self.names: tuple[str, ...] | None = None
         self.subjects: dict[str, SchemaSubject] = {}
-        self.pages: dict[SubjectVersion, SchemaPage] = {}
-        self.places: dict[Met, tuple[SubjectVersion, ...]] = {}
+        self.pages: dict[SubjectVersion, SchemaVersionDetails] = {}
+        self.places: dict[SchemaUsage, tuple[SubjectVersion, ...]] = {}
         self.problems: dict[Hashable, str] = {}
         """The error of the latest failed request for each subject, version or schema lookup."""
         self.error: str | None = None
@@ -104,7 +110,7 @@ class SubjectCache:
         """Set the visible subjects, replacing the previous ones, and fetch any data that is missing or stale."""
         now = self._clock()
         if self._names_requested_at is None or now - self._names_requested_at >= (
-            RETRY_S if self.error else PERIOD_S
+            RETRY_INTERVAL_S if self.error else REFRESH_INTERVAL_S
         ):
             self._names_requested_at = now
             self._start_task(self._fetch_names())
@@ -127,7 +133,7 @@ class SubjectCache:
     def _start_due_requests(self) -> None:
         """Start the requests that are due, up to the concurrency limit."""
         for request in self._due_requests():
-            if len(self._tasks) >= AT_ONCE:
+            if len(self._tasks) >= MAX_CONCURRENT_REQUESTS:
                 return
             self._requested_at[request.key] = self._clock()
             self._start_task(self._run_request(request))
@@ -137,7 +143,7 @@ class SubjectCache:
         now = self._clock()
         for request in self._visible_requests():
             requested_at = self._requested_at.get(request.key)
-            if requested_at is None or now - requested_at >= PERIOD_S:
+            if requested_at is None or now - requested_at >= REFRESH_INTERVAL_S:
                 yield request
 
     def _visible_requests(self) -> Iterator[_Request]:
@@ -174,19 +180,19 @@ class SubjectCache:
     async def _fetch_names(self) -> None:
         """Fetch the subject list and the global compatibility level, recording an error if the list fails."""
         try:
-            self.names, self.error = await in_thread(self._registry.names), None
+            self.names, self.error = await call_registry(self._registry.names), None
         except AdapterError as error:
             if self.error is None:
                 self.failing_since = self._wall()
             self.error = str(error)
             return
         with contextlib.suppress(AdapterError):  # On failure, the level is fetched with each subject.
-            self._global_level = await in_thread(self._registry.global_compatibility)
+            self._global_level = await call_registry(self._registry.global_compatibility)
 
     async def _run_request(self, request: _Request) -> None:
         """Run a request and cache its result. On failure, record the error and keep the previous value."""
         try:
-            request.store[request.key] = await in_thread(request.ask)
+            request.store[request.key] = await call_registry(request.ask)
         except AdapterError as error:
             self.problems[request.key] = str(error)
         else:
@@ -194,8 +200,11 @@ class SubjectCache:
 
 
 def _fetch_version_details(
-    registry: SubjectRegistry, wanted: SubjectVersion, subject: SchemaSubject, cached: SchemaPage | None
-) -> SchemaPage:
+    registry: SubjectRegistry,
+    wanted: SubjectVersion,
+    subject: SchemaSubject,
+    cached: SchemaVersionDetails | None,
+) -> SchemaVersionDetails:
     """Fetch a version, its changes since the previous version, and the versions that reference it.
 
     Call this in a thread, because parsing a Protobuf schema takes a few tenths of a second.
@@ -206,9 +215,9 @@ def _fetch_version_details(
     changes = None
     if before is not None:
         with contextlib.suppress(ConfigError):  # The text is still shown.
-            changes = differences(version_fields(registry.version(name, before)), version_fields(version))
+            changes = diff_fields(version_fields(registry.version(name, before)), version_fields(version))
     try:
         users = registry.referenced_by(wanted)
-    except Failed:
+    except RegistryError:
         users = () if cached is None else cached.users
-    return SchemaPage(version, version.formatted_text, before, changes, users)
+    return SchemaVersionDetails(version, version.formatted_text, before, changes, users)

@@ -9,12 +9,12 @@ from itertools import chain
 from typing import Any, Final
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.text_files import commented_json
-from ktui.adapters.records.decoding.registry_client import Absent, Failed, Schema
+from ktui.adapters.common.text_files import parse_commented_json
+from ktui.adapters.records.decoding.registry_client import RegistryError, RegistryNotFoundError, Schema
 from ktui.adapters.schemas.avro_fields import avro_fields
-from ktui.adapters.schemas.avro_reading import obstacles
-from ktui.adapters.schemas.difference import differences, fields_of, version_fields
-from ktui.adapters.schemas.subjects import SchemaReference, SchemaVerdict, SubjectRegistry, Version
+from ktui.adapters.schemas.avro_reading import find_incompatibilities
+from ktui.adapters.schemas.difference import diff_fields, parse_schema_fields, version_fields
+from ktui.adapters.schemas.subjects import SchemaReference, SchemaVerdict, SchemaVersion, SubjectRegistry
 from ktui.frozen import frozen
 
 TRANSITIVE: Final = "_TRANSITIVE"
@@ -24,7 +24,7 @@ _MAX_REASON_LENGTH: Final = 300
 
 
 @frozen
-class Candidate:
+class CandidateSchema:
     """A schema proposed as the next version of a subject.
 
     An existing subject keeps its schema type. If `uses` is None, the references of the latest version apply.
@@ -49,14 +49,14 @@ class SchemaCheck:
     reason: str | None = None
 
 
-def check(registry: SubjectRegistry, subject: str, candidate: Candidate) -> SchemaCheck:
+def check_compatibility(registry: SubjectRegistry, subject: str, candidate: CandidateSchema) -> SchemaCheck:
     """Check a schema against each version that the subject's compatibility level covers, newest first.
 
-    Raises `Failed` if a registry request fails, and ConfigError if the schema is invalid.
+    Raises `RegistryError` if a registry request fails, and ConfigError if the schema is invalid.
     """
     try:
         newest = registry.version(subject)
-    except Absent:
+    except RegistryNotFoundError:
         _validate_for_new_subject(registry, subject, candidate)
         return SchemaCheck(None)
     level = registry.effective_compatibility(subject)
@@ -82,14 +82,14 @@ def check(registry: SubjectRegistry, subject: str, candidate: Candidate) -> Sche
     return SchemaCheck(level, tuple(numbers))
 
 
-def _validate_for_new_subject(registry: SubjectRegistry, subject: str, candidate: Candidate) -> None:
+def _validate_for_new_subject(registry: SubjectRegistry, subject: str, candidate: CandidateSchema) -> None:
     """Validate the first schema of a new subject, through Confluent's registry or locally for other registries."""
     if candidate.kind is None:
         return
     try:
         registry.test_compatibility(subject, candidate.text, candidate.kind, candidate.uses or ())
         is_validated = not registry.is_apicurio
-    except Absent:
+    except RegistryNotFoundError:
         is_validated = False
     if not is_validated:
         _validate_locally(candidate.kind, candidate.text, candidate.uses or ())
@@ -97,7 +97,7 @@ def _validate_for_new_subject(registry: SubjectRegistry, subject: str, candidate
 
 def _validate_locally(kind: str, text: str, uses: Sequence[SchemaReference]) -> None:
     """Raise ConfigError if the text is not a valid schema of the given type."""
-    fields_of(kind, text)
+    parse_schema_fields(kind, text)
     if kind != "AVRO" or uses:
         return
     try:
@@ -105,13 +105,17 @@ def _validate_locally(kind: str, text: str, uses: Sequence[SchemaReference]) -> 
     except ImportError:
         return  # Without the `registry` extra, validation is less strict.
     try:
-        avro.parsed_schema(Schema(kind, text))
+        avro.parse_avro_schema(Schema(kind, text))
     except avro.FAILURES as error:
         raise ConfigError(f"the schema is not valid Avro: {error}") from None
 
 
 def _explain_incompatibility(
-    registry: SubjectRegistry, level: str, older: Iterator[Version], new: Version, verdict: SchemaVerdict
+    registry: SubjectRegistry,
+    level: str,
+    older: Iterator[SchemaVersion],
+    new: SchemaVersion,
+    verdict: SchemaVerdict,
 ) -> tuple[int, str]:
     """Return the number of the incompatible version and the reason.
 
@@ -128,24 +132,24 @@ def _explain_incompatibility(
     ) or _raw_reason(verdict)
 
 
-def _avro_reason(registry: SubjectRegistry, level: str, old: Version, new: Version) -> str | None:
+def _avro_reason(registry: SubjectRegistry, level: str, old: SchemaVersion, new: SchemaVersion) -> str | None:
     """Describe the first Avro incompatibility in the directions that the compatibility level requires, or
     return None.
     """
     try:
-        old_schema, new_schema = commented_json(old.text), commented_json(new.text)
+        old_schema, new_schema = parse_commented_json(old.text), parse_commented_json(new.text)
         old_references, new_references = (
             list(_referenced_schemas(registry, version.uses)) for version in (old, new)
         )
         backward = (
             ()
             if level.startswith("FORWARD")
-            else obstacles(new_schema, old_schema, new_references, old_references)
+            else find_incompatibilities(new_schema, old_schema, new_references, old_references)
         )
         forward = (
             ()
             if level.startswith("BACKWARD")
-            else obstacles(old_schema, new_schema, old_references, new_references)
+            else find_incompatibilities(old_schema, new_schema, old_references, new_references)
         )
         for path, problem in backward:
             if problem == "missing":
@@ -163,7 +167,7 @@ def _avro_reason(registry: SubjectRegistry, level: str, old: Version, new: Versi
                 if problem == "type"
                 else f"{problem} of {path or 'the enum'} was added"
             )
-    except (LookupError, TypeError, AttributeError, ValueError, RecursionError, Failed):
+    except (LookupError, TypeError, AttributeError, ValueError, RecursionError, RegistryError):
         pass  # The registry parsed and rejected the schema, so its reason is used instead.
     return None
 
@@ -172,7 +176,7 @@ def _referenced_schemas(registry: SubjectRegistry, references: Sequence[SchemaRe
     """Fetch and yield the parsed schemas behind these references, recursively."""
     for reference in references:
         version = registry.version(reference.subject, reference.version)
-        yield commented_json(version.text)
+        yield parse_commented_json(version.text)
         yield from _referenced_schemas(registry, version.uses)
 
 
@@ -190,10 +194,10 @@ def _extract_description(verdict: SchemaVerdict) -> str | None:
     return None if found is None else " ".join(found[2].split()).rstrip(".")
 
 
-def _describe_field_changes(old: Version, new: Version) -> str | None:
+def _describe_field_changes(old: SchemaVersion, new: SchemaVersion) -> str | None:
     """Summarize the field changes between two versions, or return None if there are none or parsing fails."""
     try:
-        changes = differences(version_fields(old), version_fields(new))
+        changes = diff_fields(version_fields(old), version_fields(new))
     except ConfigError:
         return None
     if len(changes) < 2:

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.text_files import commented_json
+from ktui.adapters.common.text_files import parse_commented_json
 from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF
-from ktui.adapters.schemas.avro_fields import avro_fields, type_text
-from ktui.adapters.schemas.field import Field
+from ktui.adapters.schemas.avro_fields import avro_fields, format_avro_type
+from ktui.adapters.schemas.field import SchemaField
 from ktui.adapters.schemas.json_schema_fields import json_schema_fields
 from ktui.adapters.schemas.protobuf_fields import protobuf_fields
-from ktui.adapters.schemas.subjects import Version
+from ktui.adapters.schemas.subjects import SchemaVersion
 from ktui.frozen import frozen
 
 
@@ -20,8 +20,8 @@ class FieldChange:
     """A change to one schema field. `old` is None for an added field, and `new` is None for a removed one."""
 
     path: str
-    old: Field | None
-    new: Field | None
+    old: SchemaField | None
+    new: SchemaField | None
 
     def __str__(self) -> str:
         """Format the change as `+ currency: string, default EUR`, `- note: string` or `~ amount: int → long`."""
@@ -39,7 +39,7 @@ class FieldChange:
         return f"{self.path} changed from {self.old} to {self.new}"
 
 
-def fields_of(kind: str, text: str) -> dict[str, Field]:
+def parse_schema_fields(kind: str, text: str) -> dict[str, SchemaField]:
     """Parse a schema and return its fields by path, in schema order. Raises ConfigError if it cannot be parsed."""
     try:
         return dict(_iter_fields(kind, text))
@@ -53,19 +53,19 @@ def fields_of(kind: str, text: str) -> dict[str, Field]:
         raise ConfigError(f"this is not a valid {kind} schema") from None
 
 
-def version_fields(version: Version) -> dict[str, Field]:
+def version_fields(version: SchemaVersion) -> dict[str, SchemaField]:
     """Return a version's fields by path, plus an entry for each schema reference.
 
     Raises ConfigError if the schema cannot be parsed.
     """
     references = {
-        f"reference {reference.name}": Field(f"{reference.subject} version {reference.version}")
+        f"reference {reference.name}": SchemaField(f"{reference.subject} version {reference.version}")
         for reference in version.uses
     }
-    return {**fields_of(version.kind, version.text), **references}
+    return {**parse_schema_fields(version.kind, version.text), **references}
 
 
-def differences(old: dict[str, Field], new: dict[str, Field]) -> tuple[FieldChange, ...]:
+def diff_fields(old: dict[str, SchemaField], new: dict[str, SchemaField]) -> tuple[FieldChange, ...]:
     """Return the added and changed fields in the order of the new schema, followed by the removed fields."""
     changed = (
         FieldChange(path, old.get(path), field) for path, field in new.items() if old.get(path) != field
@@ -74,14 +74,14 @@ def differences(old: dict[str, Field], new: dict[str, Field]) -> tuple[FieldChan
     return (*changed, *removed)
 
 
-def _iter_fields(kind: str, text: str) -> Iterator[tuple[str, Field]]:
+def _iter_fields(kind: str, text: str) -> Iterator[tuple[str, SchemaField]]:
     """Yield the path and description of each field in an Avro, Protobuf or JSON Schema text."""
     if kind == PROTOBUF:
         yield from protobuf_fields(text)
         return
-    schema = commented_json(text)
+    schema = parse_commented_json(text)
     if kind == JSON:
         yield from json_schema_fields(schema)
         return
     found = dict(avro_fields(schema))
-    yield from found.items() or (("(whole)", Field(type_text(schema))),)
+    yield from found.items() or (("(whole)", SchemaField(format_avro_type(schema))),)

@@ -8,7 +8,7 @@ from ktui.frozen import frozen
 
 
 @frozen
-class Field:
+class SchemaField:
     """A schema field's type and default value, written in the terms of its schema language."""
 
     type: str

@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterator
 from typing import Any, Final
 
-from ktui.adapters.schemas.field import Field, default_text
+from ktui.adapters.schemas.field import SchemaField, default_text
 
 _COMBINATORS: Final = ("allOf", "anyOf", "oneOf")
 _CONSTRAINTS: Final = (
@@ -15,7 +15,7 @@ _CONSTRAINTS: Final = (
 )  # fmt: skip
 
 
-def json_schema_fields(schema: Any, path: str = "") -> Iterator[tuple[str, Field]]:
+def json_schema_fields(schema: Any, path: str = "") -> Iterator[tuple[str, SchemaField]]:
     """Yield the path and description of every property and definition in a JSON Schema.
 
     Raises AttributeError or TypeError if the value is not a JSON Schema.
@@ -25,9 +25,9 @@ def json_schema_fields(schema: Any, path: str = "") -> Iterator[tuple[str, Field
     required = schema.get("required") or ()
     for name, inner in (schema.get("properties") or {}).items():
         field_path = f"{path}.{name}" if path else name
-        description = type_text(inner) + (", required" if name in required else "")
+        description = format_json_schema_type(inner) + (", required" if name in required else "")
         has_default = isinstance(inner, dict) and "default" in inner
-        yield field_path, Field(description, default_text(inner["default"]) if has_default else None)
+        yield field_path, SchemaField(description, default_text(inner["default"]) if has_default else None)
         yield from json_schema_fields(inner, field_path)
     if isinstance(schema.get("items"), dict):
         yield from json_schema_fields(schema["items"], f"{path}[]")
@@ -36,11 +36,11 @@ def json_schema_fields(schema: Any, path: str = "") -> Iterator[tuple[str, Field
             yield from json_schema_fields(inner, path if combinator == "allOf" else f"{path}({number})")
     for section in ("definitions", "$defs"):
         for name, inner in (schema.get(section) or {}).items():
-            yield f"#{name}", Field(type_text(inner))
+            yield f"#{name}", SchemaField(format_json_schema_type(inner))
             yield from json_schema_fields(inner, f"#{name}")
 
 
-def type_text(schema: Any) -> str:
+def format_json_schema_type(schema: Any) -> str:
     """Describe a JSON Schema's type and constraints in one line.
 
     >>> type_text({"type": ["null", "integer"], "minimum": 0})
@@ -70,8 +70,8 @@ def _format_base_type(schema: dict[str, Any]) -> str:
     for combinator in _COMBINATORS:
         if schema.get(combinator):
             separator = " & " if combinator == "allOf" else " | "
-            return separator.join(map(type_text, schema[combinator]))
+            return separator.join(map(format_json_schema_type, schema[combinator]))
     kind = schema.get("type", "object" if "properties" in schema else "anything")
     if kind == "array" and isinstance(schema.get("items"), dict | bool):
-        return f"array of {type_text(schema['items'])}"
+        return f"array of {format_json_schema_type(schema['items'])}"
     return " | ".join(map(str, kind)) if isinstance(kind, list) else str(kind)

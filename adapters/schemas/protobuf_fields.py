@@ -7,10 +7,10 @@ from itertools import groupby
 from typing import Any
 
 from ktui.adapters.records.decoding.registry_client import is_base64
-from ktui.adapters.schemas.field import Field
+from ktui.adapters.schemas.field import SchemaField
 
 
-def protobuf_fields(text: str) -> Iterator[tuple[str, Field]]:
+def protobuf_fields(text: str) -> Iterator[tuple[str, SchemaField]]:
     """Yield the path and description of every field and enum value in a Protobuf schema.
 
     Raises ImportError without the `registry` extra, and ValueError if the schema is invalid.
@@ -22,7 +22,7 @@ def protobuf_fields(text: str) -> Iterator[tuple[str, Field]]:
         yield from _enum_values(enum, enum.name)
 
 
-def readable(text: str) -> str:
+def to_proto_text(text: str) -> str:
     """Convert a base64 descriptor to `.proto` text, and return any other schema unchanged.
 
     The Python client registers descriptors in base64, and Apicurio stores them that way.
@@ -45,9 +45,9 @@ def readable(text: str) -> str:
 
 def _parse_descriptor(text: str) -> Any:
     """Parse `.proto` text or a base64 descriptor into a file descriptor."""
-    from ktui.adapters.records.decoding.proto_text import descriptor_in, descriptor_of
+    from ktui.adapters.records.decoding.proto_text import deserialize_descriptor, parse_proto
 
-    return descriptor_in(text) if is_base64(text) else descriptor_of(text)
+    return deserialize_descriptor(text) if is_base64(text) else parse_proto(text)
 
 
 def _type_lines(messages: Any, enums: Any, syntax: str) -> Iterator[str]:
@@ -90,7 +90,7 @@ def _oneof_name(message: Any, field: Any) -> str:
     return str(message.oneof_decl[field.oneof_index].name) if is_in_oneof else ""
 
 
-def _message_fields(message: Any, path: str) -> Iterator[tuple[str, Field]]:
+def _message_fields(message: Any, path: str) -> Iterator[tuple[str, SchemaField]]:
     """Yield the path and description of each field in a message, including those of nested types."""
     maps = _map_entry_types(message)
     for field in message.field:
@@ -98,7 +98,7 @@ def _message_fields(message: Any, path: str) -> Iterator[tuple[str, Field]]:
         oneof = f" in oneof {name}" if (name := _oneof_name(message, field)) else ""
         yield (
             f"{path}.{field.name}",
-            Field(f"{_format_field_type(field, maps)} = {field.number}{oneof}", default),
+            SchemaField(f"{_format_field_type(field, maps)} = {field.number}{oneof}", default),
         )
     for inner in message.nested_type:
         if inner.name not in maps:
@@ -107,10 +107,10 @@ def _message_fields(message: Any, path: str) -> Iterator[tuple[str, Field]]:
         yield from _enum_values(enum, f"{path}.{enum.name}")
 
 
-def _enum_values(enum: Any, path: str) -> Iterator[tuple[str, Field]]:
+def _enum_values(enum: Any, path: str) -> Iterator[tuple[str, SchemaField]]:
     """Yield the path and description of each value of an enum."""
     for value in enum.value:
-        yield f"{path}.{value.name}", Field(f"enum value = {value.number}")
+        yield f"{path}.{value.name}", SchemaField(f"enum value = {value.number}")
 
 
 def _format_field_type(field: Any, maps: dict[str, Any], *, is_labelled: bool = False) -> str:

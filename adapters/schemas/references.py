@@ -12,7 +12,7 @@ from ktui.adapters.schemas.subjects import SchemaReference, SubjectRegistry
 _REFERENCE_PATTERN: Final = re.compile(r"(?P<name>.+)=(?P<subject>[^=]+?)(?::(?P<number>\d+))?")
 
 
-def read_uses(registry: SubjectRegistry, written: Sequence[str]) -> tuple[SchemaReference, ...] | None:
+def parse_references(registry: SubjectRegistry, written: Sequence[str]) -> tuple[SchemaReference, ...] | None:
     """Parse `NAME=SUBJECT[:VERSION]` references, or return None if there are none.
 
     A missing version is looked up in the registry, so call this in a thread. Raises ConfigError for an invalid

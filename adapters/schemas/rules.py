@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-NO_RULE: Final = "NONE"
-RULES: Final = (
-    "BACKWARD", "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE", "FULL", "FULL_TRANSITIVE", NO_RULE,
+NO_COMPATIBILITY: Final = "NONE"
+COMPATIBILITY_LEVELS: Final = (
+    "BACKWARD", "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE", "FULL", "FULL_TRANSITIVE", NO_COMPATIBILITY,
 )  # fmt: skip
 INHERITED: Final = "DEFAULT"
 """The placeholder level for a subject that inherits the registry's global level."""

@@ -1,4 +1,4 @@
-"""A blocking client for Schema Registry subjects. Call it from async code through `in_thread`."""
+"""A blocking client for Schema Registry subjects. Call it from async code through `call_registry`."""
 
 from __future__ import annotations
 
@@ -12,23 +12,23 @@ from uuid import UUID
 
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.errors import AdapterError, ConnectionBroke, RequestError
-from ktui.adapters.common.exact_json import exact_text, last_of_each
+from ktui.adapters.common.errors import AdapterError, ConnectionLostError, RequestError
+from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
 from ktui.adapters.records.decoding import json_text
 from ktui.adapters.records.decoding.registry_client import (
     PROTOBUF,
-    Absent,
-    Declined,
-    Failed,
-    NoSuchPath,
     Query,
     RegistryClient,
+    RegistryEndpointError,
+    RegistryError,
+    RegistryNotFoundError,
+    RegistryRejectedError,
+    RegistryResponseLostError,
     SchemaId,
-    Unanswered,
 )
-from ktui.adapters.routes.route import Route
-from ktui.adapters.schemas.protobuf_fields import readable
-from ktui.adapters.schemas.rules import NO_RULE
+from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.schemas.protobuf_fields import to_proto_text
+from ktui.adapters.schemas.rules import NO_COMPATIBILITY
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -41,7 +41,7 @@ _EXTRA_FIELDS: Final = ("metadata", "ruleSet")
 _LEVEL_KEYS: Final = ("compatibilityLevel", "compatibility")
 _MIN_RELEASE_FOR_LEVEL_RESET: Final = 8
 """The first Confluent release that can clear a subject's compatibility level without its other config."""
-Beside = Mapping[str, Any]
+VersionExtras = Mapping[str, Any]
 _CONTEXT: Final = re.compile(r":[^:]*:")
 _TOPIC_SUBJECT: Final = re.compile(r"(?:.*:)?([\w.-]+)-(?:key|value|[\w.]+\.[A-Z]\w*)", re.ASCII)
 """Matches subjects named after a topic. The last form is topic and record, as in `orders-shop.Order`, which
@@ -49,15 +49,15 @@ works because record names contain no hyphen.
 """
 
 
-class RegistryFailed(AdapterError):
+class RegistryRequestError(AdapterError):
     """Raised when the registry does not respond, or sends an unexpected response."""
 
 
-class RegistryDeclined(RegistryFailed):
+class RegistryStatusError(RegistryRequestError):
     """Raised when the registry responds with an error."""
 
 
-class NotInRegistry(RequestError):
+class NotInRegistryError(RequestError):
     """Raised when the registry does not have the requested subject, version or schema."""
 
     def __init__(self, sentence: str) -> None:
@@ -85,7 +85,7 @@ class SchemaReference:
 
 @method_aliases(laid_out="formatted_text")
 @frozen
-class Version:
+class SchemaVersion:
     """One registered version of a subject. `kind` is AVRO, JSON or PROTOBUF, and `text` is the schema as registered."""
 
     subject: str
@@ -94,7 +94,7 @@ class Version:
     kind: str
     text: str
     uses: tuple[SchemaReference, ...] = ()
-    beside: Beside = field(default_factory=dict, hash=False)
+    beside: VersionExtras = field(default_factory=dict, hash=False)
     """The version's metadata and rule set, which the next version inherits and which affect how registries
     compare schemas.
     """
@@ -104,8 +104,8 @@ class Version:
         """Return the schema formatted for display. JSON is indented, and its numbers keep their exact digits."""
         if self.kind != PROTOBUF:
             with contextlib.suppress(ValueError, RecursionError):
-                return "\n".join(json_text.laid_out(exact_text(last_of_each(self.text))))
-        return (readable(self.text) if self.kind == PROTOBUF else self.text).expandtabs(_TAB_SIZE)
+                return "\n".join(json_text.indent_json(dump_exact_json(parse_json_last_wins(self.text))))
+        return (to_proto_text(self.text) if self.kind == PROTOBUF else self.text).expandtabs(_TAB_SIZE)
 
 
 @frozen
@@ -118,7 +118,7 @@ class SchemaSubject:
     """The subject's own or else the global compatibility level, such as BACKWARD, or None if the registry does
     not report it.
     """
-    newest: Version
+    newest: SchemaVersion
 
 
 @frozen
@@ -132,7 +132,7 @@ class SchemaVerdict:
     reasons: tuple[str, ...] = ()
 
 
-def ranges_text(numbers: Sequence[int]) -> str:
+def format_ranges(numbers: Sequence[int]) -> str:
     """Format ascending numbers as comma-separated ranges.
 
     >>> ranges_text((1, 2, 3, 5))
@@ -147,7 +147,7 @@ def ranges_text(numbers: Sequence[int]) -> str:
     return ", ".join("-".join(map(str, bounds)) for bounds in ranges)
 
 
-def topic_of(subject: str) -> str | None:
+def subject_topic(subject: str) -> str | None:
     """Return the topic that a subject is named after under the standard subject name strategies, or None.
 
     >>> topic_of("orders-value"), topic_of(":.eu:orders-key"), topic_of("orders-shop.Order")
@@ -185,12 +185,12 @@ def possible_topics(subject: str) -> tuple[str, ...]:
 class SubjectRegistry:
     """A blocking client for a Schema Registry's subjects, versions and compatibility levels.
 
-    Its methods raise `Failed` if a request fails, and `Absent` if the registry does not have the requested
+    Its methods raise `RegistryError` if a request fails, and `RegistryNotFoundError` if the registry does not have the requested
     item.
     """
 
     def __init__(
-        self, url: str, timeout_s: float, via: Route | None = None, tls: TlsSettings | None = None
+        self, url: str, timeout_s: float, via: Tunnel | None = None, tls: TlsSettings | None = None
     ) -> None:
         """Create a client. The arguments are the same as for `RegistryClient`."""
         self._client = RegistryClient(url, timeout_s, via, tls)
@@ -218,7 +218,7 @@ class SubjectRegistry:
         numbers = (1,) if newest.number == 1 else self.version_numbers(name)
         try:
             rule = self.effective_compatibility(name, general_rule)
-        except Declined:
+        except RegistryRejectedError:
             rule = None
         return SchemaSubject(name, numbers, rule, newest)
 
@@ -230,7 +230,7 @@ class SubjectRegistry:
         )
         return tuple(sorted(number for number in found if isinstance(number, int)))
 
-    def version(self, name: str, number: int | None = None) -> Version:
+    def version(self, name: str, number: int | None = None) -> SchemaVersion:
         """Fetch a version of a subject, or the latest version if `number` is None."""
         description = f"subject {name}" if number is None else f"version {number} of {name}"
         response = self._client.request_object(
@@ -239,7 +239,7 @@ class SubjectRegistry:
         try:
             number, kind = int(response["version"]), str(response.get("schemaType") or "AVRO")
             extras = {part: response[part] for part in _EXTRA_FIELDS if response.get(part)}
-            return Version(
+            return SchemaVersion(
                 name,
                 number,
                 response.get("id"),
@@ -249,7 +249,7 @@ class SubjectRegistry:
                 extras,
             )
         except (LookupError, TypeError, ValueError):
-            raise Failed("the registry's response contains no schema") from None
+            raise RegistryError("the registry's response contains no schema") from None
 
     def effective_compatibility(self, name: str, general_rule: str | None = None) -> str:
         """Return the subject's own compatibility level, or the global level if it has none."""
@@ -262,7 +262,7 @@ class SubjectRegistry:
 
     def global_compatibility(self) -> str:
         """Return the registry's global compatibility level."""
-        return self._fetch_level("/config") or NO_RULE
+        return self._fetch_level("/config") or NO_COMPATIBILITY
 
     def set_compatibility(self, name: str | None, rule: str | None) -> None:
         """Set a subject's compatibility level, or the global level if `name` is None. A `rule` of None clears
@@ -278,7 +278,10 @@ class SubjectRegistry:
                 self._client.request("the compatibility level", path, method="DELETE")
         else:
             self._client.request(
-                "the compatibility level", path, sent={"compatibility": rule or NO_RULE}, method="PUT"
+                "the compatibility level",
+                path,
+                sent={"compatibility": rule or NO_COMPATIBILITY},
+                method="PUT",
             )
 
     def other_config_keys(self, name: str) -> tuple[str, ...]:
@@ -287,7 +290,7 @@ class SubjectRegistry:
             response = self._client.request_object(
                 "the compatibility level", f"/config/{quote(name, safe='')}"
             )
-        except Absent:
+        except RegistryNotFoundError:
             return ()
         return tuple(
             sorted(key for key, value in response.items() if key not in _LEVEL_KEYS and value is not None)
@@ -299,7 +302,7 @@ class SubjectRegistry:
             version = self._client.request_object("the registry's version", "/v1/metadata/version").get(
                 "version"
             )
-        except (Absent, Declined):
+        except (RegistryNotFoundError, RegistryRejectedError):
             return False
         release = re.match(r"\d+", str(version))
         return release is not None and int(release[0]) >= _MIN_RELEASE_FOR_LEVEL_RESET
@@ -312,7 +315,7 @@ class SubjectRegistry:
         uses: Sequence[SchemaReference] = (),
         number: int | None = None,
         *,
-        beside: Beside | None = None,
+        beside: VersionExtras | None = None,
     ) -> SchemaVerdict:
         """Ask the registry whether a schema is compatible with version `number`, or with the latest version if None.
 
@@ -325,7 +328,7 @@ class SubjectRegistry:
             description, path, (("verbose", "true"),), _schema_request_body(text, kind, uses, beside)
         )
         if not isinstance(response.get("is_compatible"), bool):
-            raise Failed("the registry's response does not say whether the schema is compatible")
+            raise RegistryError("the registry's response does not say whether the schema is compatible")
         return SchemaVerdict(response["is_compatible"], tuple(map(str, response.get("messages") or ())))
 
     def find(
@@ -335,7 +338,7 @@ class SubjectRegistry:
         kind: str,
         uses: Sequence[SchemaReference] = (),
         *,
-        beside: Beside | None = None,
+        beside: VersionExtras | None = None,
     ) -> int | None:
         """Return the number of the subject's version that has this schema, or None if it is not registered.
 
@@ -344,7 +347,7 @@ class SubjectRegistry:
         try:
             body = _schema_request_body(text, kind, uses, beside)
             response = self._client.request_object("this schema", _subject_path(name), sent=body)
-        except Absent:
+        except RegistryNotFoundError:
             return None
         return int(response.get("version", 0)) or None
 
@@ -362,7 +365,7 @@ class SubjectRegistry:
         """
         try:
             versions = self._versions_by_id(schema, name)
-        except (Absent, Declined):
+        except (RegistryNotFoundError, RegistryRejectedError):
             return None
         return max((version.number for version in versions if version.subject == name), default=None)
 
@@ -379,7 +382,7 @@ class SubjectRegistry:
         return tuple(item for item in deleted if isinstance(item, int)) if isinstance(deleted, list) else ()
 
     def referenced_by(self, version: SubjectVersion) -> tuple[SubjectVersion, ...]:
-        """Return the versions that reference this one. Raises `NoSuchPath` before Confluent 5.5."""
+        """Return the versions that reference this one. Raises `RegistryEndpointError` before Confluent 5.5."""
         path = f"{_subject_path(version.subject)}/versions/{version.number}/referencedby"
         ids = _require_list(self._client.request(str(version), path))
         context = _CONTEXT.match(version.subject)
@@ -395,7 +398,7 @@ class SubjectRegistry:
         """
         names = (f"{topic}-value", f"{topic}-key")
         if not isinstance(schema, UUID):
-            with contextlib.suppress(NoSuchPath):
+            with contextlib.suppress(RegistryEndpointError):
                 return self._versions_in_topic_context(schema, topic, names)
         kind = "guids" if isinstance(schema, UUID) else "ids"
         response = self._client.request_object(f"schema {schema}", f"/schemas/{kind}/{schema}")
@@ -413,9 +416,9 @@ class SubjectRegistry:
         registry URL.
         """
         for name in names:
-            with contextlib.suppress(Absent):
+            with contextlib.suppress(RegistryNotFoundError):
                 found = self._versions_by_id(schema, name)
-                if any(topic_of(version.subject) == topic for version in found):
+                if any(subject_topic(version.subject) == topic for version in found):
                     return found
         return self._versions_by_id(schema)
 
@@ -437,9 +440,9 @@ class SubjectRegistry:
         """Fetch the compatibility level from a subject's config, or return None if it has none."""
         try:
             found = self._fetch_level(f"/config/{quote(name, safe='')}", query)
-        except Absent:
+        except RegistryNotFoundError:
             return None
-        return None if found == NO_RULE and self.is_apicurio else found
+        return None if found == NO_COMPATIBILITY and self.is_apicurio else found
 
     def _fetch_level(self, path: str, query: Query = ()) -> str | None:
         """Fetch the compatibility level from a config endpoint, or return None if the response has none."""
@@ -448,18 +451,18 @@ class SubjectRegistry:
         return None if found is None else str(found)
 
 
-async def in_thread(ask: Callable[[], T]) -> T:
+async def call_registry(ask: Callable[[], T]) -> T:
     """Run a blocking registry call in its own thread, so that a hung call delays only its caller.
 
-    Raises `RegistryFailed`, `NotInRegistry` or `ConnectionBroke` if the call fails.
+    Raises `RegistryRequestError`, `NotInRegistryError` or `ConnectionLostError` if the call fails.
     """
     outcome = await daemon_thread.start(ask, "ask the schema registry")
-    if isinstance(outcome, Absent):
-        raise NotInRegistry(str(outcome))
-    if isinstance(outcome, Unanswered):
-        raise ConnectionBroke(str(outcome))
-    if isinstance(outcome, Failed):
-        kind = RegistryDeclined if isinstance(outcome, Declined) else RegistryFailed
+    if isinstance(outcome, RegistryNotFoundError):
+        raise NotInRegistryError(str(outcome))
+    if isinstance(outcome, RegistryResponseLostError):
+        raise ConnectionLostError(str(outcome))
+    if isinstance(outcome, RegistryError):
+        kind = RegistryStatusError if isinstance(outcome, RegistryRejectedError) else RegistryRequestError
         raise kind(f"{outcome}: {outcome.said}" if outcome.said else str(outcome))
     if isinstance(outcome, Exception):
         raise outcome
@@ -467,7 +470,7 @@ async def in_thread(ask: Callable[[], T]) -> T:
 
 
 def _schema_request_body(
-    text: str, kind: str, references: Sequence[SchemaReference], extras: Beside | None = None
+    text: str, kind: str, references: Sequence[SchemaReference], extras: VersionExtras | None = None
 ) -> dict[str, Any]:
     """Build the JSON body for a schema request, omitting default fields because old registries reject them."""
     body: dict[str, Any] = {"schema": text, **(extras or {})}
@@ -494,7 +497,7 @@ def _subject_path(name: str) -> str:
 
 
 def _require_list(response: object) -> list[object]:
-    """Return the response if it is a list, and raise `Failed` otherwise."""
+    """Return the response if it is a list, and raise `RegistryError` otherwise."""
     if not isinstance(response, list):
-        raise Failed("the registry's response is not a list")
+        raise RegistryError("the registry's response is not a list")
     return response

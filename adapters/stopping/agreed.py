@@ -8,14 +8,20 @@ from functools import reduce
 from typing import Final
 
 from ktui.adapters.cluster.events import TopicState
-from ktui.adapters.cluster.partitions import Column, column, count, raw_column, with_leaders_and_isr
-from ktui.adapters.cluster.replica_sets import number_of, replicas_of
+from ktui.adapters.cluster.partitions import (
+    Column,
+    column,
+    count_partitions,
+    raw_column,
+    with_leaders_and_isr,
+)
+from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.aliases import method_aliases
 
 
 @method_aliases(put_on="apply_to", take="add")
-class Told:
+class IsrConsensus:
     """A collection of the topic states that different brokers reported, for intersecting their ISRs."""
 
     def __init__(self) -> None:
@@ -54,10 +60,10 @@ def _intersect_isrs(table: bytes, other: bytes) -> bytes:
     if raw_column(table, Column.ISR) == raw_column(other, Column.ISR):
         return table
     in_sync = array("i", column(table, Column.ISR))
-    for index, number in enumerate(column(other, Column.ISR)[: count(other)]):
+    for index, number in enumerate(column(other, Column.ISR)[: count_partitions(other)]):
         if in_sync[index] != number:
-            other_isr = set(replicas_of(number))
-            in_sync[index] = number_of(
-                broker for broker in replicas_of(in_sync[index]) if broker in other_isr
+            other_isr = set(lookup_replicas(number))
+            in_sync[index] = intern_replicas(
+                broker for broker in lookup_replicas(in_sync[index]) if broker in other_isr
             )
     return with_leaders_and_isr(table, raw_column(table, Column.LEADER), in_sync.tobytes())

@@ -20,25 +20,25 @@ from ktui.adapters.client.requests.describe_quorum import describe_quorum
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, NotSupported
-from ktui.adapters.common.steps import in_steps
-from ktui.adapters.stopping.agreed import Told
-from ktui.adapters.stopping.catching_up import Gaps, measure, with_pace
-from ktui.adapters.stopping.eligible import ask_eligible, with_eligible
-from ktui.adapters.stopping.judge import judge
-from ktui.adapters.stopping.majority import CONTROLLERS_UNSEEN
-from ktui.adapters.stopping.model import Judgement, Role, Unseen, Verdict
-from ktui.adapters.stopping.preconditions import unverified
-from ktui.adapters.stopping.probes import Probes
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, NotSupportedError
+from ktui.adapters.common.steps import run_steps
+from ktui.adapters.stopping.agreed import IsrConsensus
+from ktui.adapters.stopping.catching_up import ReplicaGaps, measure_replica_gaps, with_catch_up_estimates
+from ktui.adapters.stopping.eligible import fetch_eligible_replicas, with_eligible
+from ktui.adapters.stopping.judge import assess_stop
+from ktui.adapters.stopping.majority import CONTROLLERS_UNKNOWN
+from ktui.adapters.stopping.model import MissingEvidence, NodeRole, StopAssessment, StopVerdict
+from ktui.adapters.stopping.preconditions import unverified_blocks
+from ktui.adapters.stopping.probes import StopProbes
 from ktui.aliases import method_aliases
 
-LOOK_AGAIN_S: Final = 2.5
+RECHECK_DELAY_S: Final = 2.5
 """The delay between two checks. It is longer than a controller may be silent and still count as caught up."""
-TOO_OLD_S: Final = 60.0
+MAX_CHECK_AGE_S: Final = 60.0
 """The age after which an earlier check no longer confirms a new one."""
-ASKED_AT_ONCE: Final = 4
+MAX_CONCURRENT_METADATA: Final = 4
 """The maximum number of concurrent Metadata requests. Each response may be megabytes."""
-QUORUM_S: Final = 3.0
+QUORUM_TIMEOUT_S: Final = 3.0
 """The timeout for DescribeQuorum, which a broker holds while the quorum has no leader."""
 _MIGRATION_HINT: Final = "the cluster is migrating to KRaft; pass -z and --bootstrap-controller"
 
@@ -55,42 +55,42 @@ class StopCheck:
         *,
         margin: int = 0,
         timeout_s: float,
-        probes: Probes | None = None,
+        probes: StopProbes | None = None,
         polls_controllers: bool = False,
     ) -> None:
-        """Create the check. `snapshot` returns the latest snapshot. See `judge` for `nodes` and `margin`.
+        """Create the check. `snapshot` returns the latest snapshot. See `assess_stop` for `nodes` and `margin`.
 
         `polls_controllers` means that the user named the controllers, so the snapshot has a quorum even if no
         broker describes it.
         """
         self._polls_controllers: Final = polls_controllers
-        self._probes: Final = probes or Probes(pool, timeout_s=timeout_s)
+        self._probes: Final = probes or StopProbes(pool, timeout_s=timeout_s)
         self._pool: Final = pool
         self._snapshot: Final = snapshot
         self._nodes: Final = nodes
         self._margin: Final = margin
         self._timeout_s: Final = timeout_s
-        self._last: Judgement | None = None
+        self._last: StopAssessment | None = None
         self._last_at = 0.0
         """The wall-clock time of the last check. That clock keeps running while the machine sleeps."""
-        self._gaps: Gaps | None = None
+        self._gaps: ReplicaGaps | None = None
 
-    async def check(self) -> Judgement:
+    async def check(self) -> StopAssessment:
         """Check the cluster and return the verdicts, confirmed against the previous check.
 
         It checks twice if there is no recent successful check. Raises NoResponseError if no broker responds.
         """
         before, self._last = self._last, None
         age_s = time.time() - self._last_at
-        if before is None or not 0 <= age_s <= TOO_OLD_S:
+        if before is None or not 0 <= age_s <= MAX_CHECK_AGE_S:
             self._gaps = None
             before, age_s = await self._check_once(), 0.0
-        await asyncio.sleep(max(0.0, LOOK_AGAIN_S - age_s))
+        await asyncio.sleep(max(0.0, RECHECK_DELAY_S - age_s))
         self._last = await self._check_once()
         self._last_at = time.time()
-        return doubted(before, self._last)
+        return confirm_verdicts(before, self._last)
 
-    async def _check_once(self) -> Judgement:
+    async def _check_once(self) -> StopAssessment:
         """Query the brokers once and return the verdicts, with catch-up estimates for blocked nodes.
 
         The quorum is read last, because a hanging broker makes all earlier responses stale. The computation
@@ -102,31 +102,34 @@ class StopCheck:
             snapshot = replace(snapshot, mode=Mode.MIGRATING)
         snapshot, refusal = await self._with_quorum(snapshot)
         assessment = await asyncio.to_thread(
-            judge, snapshot, self._nodes, answering=answering, margin=self._margin, evidence=evidence
+            assess_stop, snapshot, self._nodes, answering=answering, margin=self._margin, evidence=evidence
         )
         if refusal is not None:
             assessment = _with_quorum_refusal(assessment, refusal)
         if assessment.may_stop:
             self._gaps = None
             return assessment
-        eligible = await ask_eligible(self._pool, assessment, self._timeout_s)
+        eligible = await fetch_eligible_replicas(self._pool, assessment, self._timeout_s)
         assessment = await asyncio.to_thread(with_eligible, assessment, eligible, answering)
-        before, self._gaps = self._gaps, await measure(self._pool, snapshot, assessment, self._timeout_s)
-        return await asyncio.to_thread(with_pace, assessment, before, self._gaps)
+        before, self._gaps = (
+            self._gaps,
+            await measure_replica_gaps(self._pool, snapshot, assessment, self._timeout_s),
+        )
+        return await asyncio.to_thread(with_catch_up_estimates, assessment, before, self._gaps)
 
     async def _read_agreed_metadata(self) -> tuple[ClusterSnapshot, frozenset[int], Collection[str]]:
         """Return the snapshot with the ISRs that all brokers agree on, the brokers that responded, and their topics."""
-        snapshot, consensus, decoder = self._snapshot(), Told(), MetadataDecoder()
+        snapshot, consensus, decoder = self._snapshot(), IsrConsensus(), MetadataDecoder()
         client = KafkaClient(self._pool, timeout_s=self._timeout_s, is_urgent=True)
         all_topics = partial(fetch_metadata, topics=None)
-        semaphore, decoder_lock = asyncio.Semaphore(ASKED_AT_ONCE), asyncio.Lock()
+        semaphore, decoder_lock = asyncio.Semaphore(MAX_CONCURRENT_METADATA), asyncio.Lock()
 
         async def ask(broker: int) -> bool:
             async with semaphore:
                 try:
                     raw = await client.on_broker(ApiKey.METADATA, broker, all_topics, is_large=True)
                     async with decoder_lock:
-                        consensus.add((await in_steps(decoder.decode_all(raw))).changed)
+                        consensus.add((await run_steps(decoder.decode_all(raw))).changed)
                 except AdapterError:
                     return False
             return True
@@ -145,10 +148,10 @@ class StopCheck:
         """Return the snapshot with the current quorum, and the reason if brokers will never describe it."""
         if snapshot.mode not in (Mode.KRAFT, Mode.MIGRATING):
             return snapshot, None
-        client = KafkaClient(self._pool, timeout_s=QUORUM_S)
+        client = KafkaClient(self._pool, timeout_s=QUORUM_TIMEOUT_S)
         try:
             response = await client.on_any_broker(ApiKey.DESCRIBE_QUORUM, describe_quorum)
-        except (AuthorizationError, NotSupported) as error:
+        except (AuthorizationError, NotSupportedError) as error:
             # The pollers may still have the quorum, read directly from the controllers.
             polled = self._snapshot()
             snapshot = replace(snapshot, quorum=polled.quorum, has_no_controller=polled.has_no_controller)
@@ -160,35 +163,35 @@ class StopCheck:
         return replace(snapshot, quorum=response.quorum, has_no_controller=False), None
 
 
-def _with_quorum_refusal(assessment: Judgement, refusal: str) -> Judgement:
+def _with_quorum_refusal(assessment: StopAssessment, refusal: str) -> StopAssessment:
     """Replace each "controllers unknown" block with a permanent one that gives the broker's refusal as its reason."""
-    (refused,) = unverified(Unseen.CONTROLLERS, refusal, is_permanent=True)
+    (refused,) = unverified_blocks(MissingEvidence.CONTROLLERS, refusal, is_permanent=True)
     verdicts = (
         replace(
             verdict,
-            blocks=tuple(refused if block == CONTROLLERS_UNSEEN else block for block in verdict.blocks),
+            blocks=tuple(refused if block == CONTROLLERS_UNKNOWN else block for block in verdict.blocks),
         )
         for verdict in assessment.verdicts
     )
     return replace(assessment, verdicts=tuple(verdicts))
 
 
-def unconfirmed(verdict: Verdict) -> Verdict:
+def as_unconfirmed(verdict: StopVerdict) -> StopVerdict:
     """Return the verdict with its yes withheld, for a running node that has not been checked twice."""
     if verdict.is_away or not verdict.may_stop:
         return verdict
-    if verdict.role is Role.CONTROLLER:
-        return replace(verdict, blocks=(CONTROLLERS_UNSEEN,))
-    return replace(verdict, blocks=unverified(Unseen.CONFIRMATION))
+    if verdict.role is NodeRole.CONTROLLER:
+        return replace(verdict, blocks=(CONTROLLERS_UNKNOWN,))
+    return replace(verdict, blocks=unverified_blocks(MissingEvidence.CONFIRMATION))
 
 
-def doubted(before: Judgement, now: Judgement) -> Judgement:
+def confirm_verdicts(before: StopAssessment, now: StopAssessment) -> StopAssessment:
     """Combine two consecutive checks, so that a node may stop only if both of them allow it."""
 
-    def worse(verdict: Verdict) -> Verdict:
+    def worse(verdict: StopVerdict) -> StopVerdict:
         previous = before.verdict_for(verdict.id)
         if previous is None or (previous.is_away and not verdict.is_away):
-            return unconfirmed(verdict)
+            return as_unconfirmed(verdict)
         return previous if verdict.may_stop and not previous.may_stop else verdict
 
     return replace(now, verdicts=tuple(map(worse, now.verdicts)))

@@ -17,17 +17,17 @@ from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.stopping.model import Judgement, Reason, Verdict
+from ktui.adapters.stopping.model import StopAssessment, StopVerdict, UnsafeReason
 from ktui.frozen import frozen
 
-MOST: Final = 5_000
+MAX_MEASURED_PARTITIONS: Final = 5_000
 """The maximum number of partitions measured for each blocking reason."""
 _Replica: TypeAlias = tuple[str, int, int]
 """A replica, as its topic, partition index and broker ID."""
 
 
 @frozen
-class Gaps:
+class ReplicaGaps:
     """The number of bytes by which out-of-sync replicas trail their leaders at one point in time."""
 
     at: float
@@ -37,9 +37,9 @@ class Gaps:
     """The awaited replicas whose gap is unknown because a size was not reported."""
 
 
-async def measure(
-    pool: BrokerPool, snapshot: ClusterSnapshot, judgement: Judgement, timeout_s: float
-) -> Gaps:
+async def measure_replica_gaps(
+    pool: BrokerPool, snapshot: ClusterSnapshot, judgement: StopAssessment, timeout_s: float
+) -> ReplicaGaps:
     """Query log sizes and return how far each replica that blocks a stop trails its leader."""
     client = KafkaClient(pool, timeout_s=timeout_s)
     leaders = await asyncio.to_thread(dict, _awaited_replicas(snapshot, judgement))
@@ -66,16 +66,16 @@ async def measure(
         )
         if leader_size is not None and replica_size is not None:
             gaps[topic, index, broker] = max(0, leader_size - replica_size)
-    return Gaps(timing.at, gaps, frozenset(leaders.keys() - gaps.keys()))
+    return ReplicaGaps(timing.at, gaps, frozenset(leaders.keys() - gaps.keys()))
 
 
-def _awaited_replicas(snapshot: ClusterSnapshot, judgement: Judgement) -> Iterator[tuple[_Replica, int]]:
+def _awaited_replicas(snapshot: ClusterSnapshot, judgement: StopAssessment) -> Iterator[tuple[_Replica, int]]:
     """Yield each out-of-sync replica that blocks a stop, with the leader of its partition."""
     blocks = {
         (topic, index, broker)
         for verdict in judgement.verdicts
         for reason in verdict.blocks
-        for topic, index in islice(reason.partitions, MOST)
+        for topic, index in islice(reason.partitions, MAX_MEASURED_PARTITIONS)
         for broker in reason.waits_for
     }
     for topic, index, broker in sorted(blocks):
@@ -87,24 +87,26 @@ def _awaited_replicas(snapshot: ClusterSnapshot, judgement: Judgement) -> Iterat
             yield (topic, index, broker), partition.leader
 
 
-def with_pace(judgement: Judgement, before: Gaps | None, now: Gaps) -> Judgement:
+def with_catch_up_estimates(
+    judgement: StopAssessment, before: ReplicaGaps | None, now: ReplicaGaps
+) -> StopAssessment:
     """Return the verdicts with an estimated wait on each block, extrapolated from two measurements."""
     if before is None:
         return judgement
 
-    def with_time(reason: Reason) -> Reason:
+    def with_time(reason: UnsafeReason) -> UnsafeReason:
         seconds = _estimate_wait_s(reason, before, now)
         return reason if seconds is None else replace(reason, ready_in_s=seconds)
 
-    def of(verdict: Verdict) -> Verdict:
+    def of(verdict: StopVerdict) -> StopVerdict:
         return replace(verdict, blocks=tuple(map(with_time, verdict.blocks)))
 
     return replace(judgement, verdicts=tuple(map(of, judgement.verdicts)))
 
 
-def _estimate_wait_s(reason: Reason, before: Gaps, now: Gaps) -> float | None:
+def _estimate_wait_s(reason: UnsafeReason, before: ReplicaGaps, now: ReplicaGaps) -> float | None:
     """Return the seconds until the slowest awaited broker catches up, or None if one is stalled or unmeasured."""
-    partitions = list(islice(reason.partitions, MOST))
+    partitions = list(islice(reason.partitions, MAX_MEASURED_PARTITIONS))
     times = []
     for broker in reason.waits_for:
         replicas = [(topic, index, broker) for topic, index in partitions]

@@ -15,17 +15,19 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.topic_partitions import describe_topic_partitions
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.stopping.model import Judgement, Reason, ReasonKind, Verdict
-from ktui.adapters.stopping.survey import joined, merged
+from ktui.adapters.stopping.model import ReasonKind, StopAssessment, StopVerdict, UnsafeReason
+from ktui.adapters.stopping.survey import merge_partitions, merge_reasons
 
-MOST: Final = 1_000
+MAX_ELR_TOPICS: Final = 1_000
 """The maximum number of topics whose eligible leader replicas are requested."""
-ASKED_AT_ONCE: Final = 8
-Eligible: TypeAlias = Mapping[tuple[str, int], frozenset[int]]
+MAX_CONCURRENT_DESCRIBES: Final = 8
+EligibleReplicas: TypeAlias = Mapping[tuple[str, int], frozenset[int]]
 """The eligible leader replicas, by topic and partition index."""
 
 
-async def ask_eligible(pool: BrokerPool, judgement: Judgement, timeout_s: float) -> Eligible:
+async def fetch_eligible_replicas(
+    pool: BrokerPool, judgement: StopAssessment, timeout_s: float
+) -> EligibleReplicas:
     """Fetch the eligible leader replicas for topics that a stop would take offline, skipping failed requests."""
     names = sorted(
         {
@@ -35,11 +37,11 @@ async def ask_eligible(pool: BrokerPool, judgement: Judgement, timeout_s: float)
             if reason.kind is ReasonKind.OFFLINE
             for topic, _ in reason.by_topic
         }
-    )[:MOST]
+    )[:MAX_ELR_TOPICS]
     client = KafkaClient(pool, timeout_s=timeout_s)
-    semaphore = asyncio.Semaphore(ASKED_AT_ONCE)
+    semaphore = asyncio.Semaphore(MAX_CONCURRENT_DESCRIBES)
 
-    async def ask(name: str) -> Eligible:
+    async def ask(name: str) -> EligibleReplicas:
         async with semaphore:
             try:
                 response = await client.on_any_broker(
@@ -52,7 +54,9 @@ async def ask_eligible(pool: BrokerPool, judgement: Judgement, timeout_s: float)
     return {key: brokers for part in await asyncio.gather(*map(ask, names)) for key, brokers in part.items()}
 
 
-def with_eligible(judgement: Judgement, eligible: Eligible, answering: Collection[int]) -> Judgement:
+def with_eligible(
+    judgement: StopAssessment, eligible: EligibleReplicas, answering: Collection[int]
+) -> StopAssessment:
     """Downgrade "offline" blocks to "refuses writes" for partitions where an eligible leader replica can take over.
 
     Writes are still rejected, because the ISR was already below the minimum.
@@ -62,9 +66,9 @@ def with_eligible(judgement: Judgement, eligible: Eligible, answering: Collectio
     together = frozenset(verdict.id for verdict in judgement.verdicts) if judgement.are_together else None
     responding = frozenset(answering)
 
-    def spared(verdict: Verdict) -> Verdict:
+    def spared(verdict: StopVerdict) -> StopVerdict:
         remaining = responding - (frozenset((verdict.id,)) if together is None else together)
-        blocks = merged(
+        blocks = merge_reasons(
             part for reason in verdict.blocks for part in _split_offline_reason(reason, eligible, remaining)
         )
         return replace(verdict, blocks=blocks)
@@ -72,7 +76,9 @@ def with_eligible(judgement: Judgement, eligible: Eligible, answering: Collectio
     return replace(judgement, verdicts=tuple(map(spared, judgement.verdicts)))
 
 
-def _split_offline_reason(reason: Reason, eligible: Eligible, remaining: frozenset[int]) -> Iterator[Reason]:
+def _split_offline_reason(
+    reason: UnsafeReason, eligible: EligibleReplicas, remaining: frozenset[int]
+) -> Iterator[UnsafeReason]:
     """Split an "offline" reason into the partitions that go offline and those that keep an eligible leader replica.
 
     Any other reason is yielded unchanged.
@@ -87,4 +93,4 @@ def _split_offline_reason(reason: Reason, eligible: Eligible, remaining: frozens
         (refusing if can_lead else offline).append((topic, (index,)))
     for kind, partitions in ((ReasonKind.OFFLINE, offline), (ReasonKind.REFUSES_WRITES, refusing)):
         if partitions:
-            yield replace(reason, kind=kind, total=len(partitions), by_topic=joined([partitions]))
+            yield replace(reason, kind=kind, total=len(partitions), by_topic=merge_partitions([partitions]))

@@ -6,60 +6,61 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from itertools import chain
 
-from ktui.adapters.cluster.broker_shares import NOTHING
+from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
-from ktui.adapters.stopping.majority import CONTROLLERS_UNSEEN, Controllers, controllers_of
-from ktui.adapters.stopping.model import Judgement, Precondition, Reason, Role, Verdict
-from ktui.adapters.stopping.preconditions import Evidence, check_broker, check_cluster
-from ktui.adapters.stopping.survey import Survey, merged, worst_first
+from ktui.adapters.stopping.majority import CONTROLLERS_UNKNOWN, ControllerQuorum, controller_quorum
+from ktui.adapters.stopping.model import NodeRole, Precondition, StopAssessment, StopVerdict, UnsafeReason
+from ktui.adapters.stopping.preconditions import ProbeResults, check_broker, check_cluster
+from ktui.adapters.stopping.survey import StopSurvey, merge_reasons, sort_by_severity
 
 
-def judge(
+def assess_stop(
     snapshot: ClusterSnapshot,
     nodes: Collection[int] | None = None,
     *,
     answering: Collection[int] | None = None,
     margin: int = 0,
-    evidence: Evidence | None = None,
-) -> Judgement:
+    evidence: ProbeResults | None = None,
+) -> StopAssessment:
     """Assess whether these nodes may be stopped together or, if `nodes` is None, whether each may be stopped alone.
 
     `answering` are the brokers that respond now. `margin` is the number of in-sync replicas to keep above min
     ISR, where a topic has enough. Without `answering` and `evidence`, the result is a preview from the
     snapshot: its blocks are real, but a yes must be confirmed by a `StopCheck` before it is shown.
     """
-    controllers = controllers_of(snapshot)
+    controllers = controller_quorum(snapshot)
     known = node_ids(snapshot)
     requested = known if nodes is None else frozenset(nodes)
     stopped = _stopped_nodes(snapshot, controllers)
     running = (requested & known) - stopped
     stop_of = {node: running if nodes is not None else frozenset((node,)) for node in running}
     verdicts = [
-        Verdict(node, _node_role(snapshot, controllers, node), is_away=True) for node in requested & stopped
+        StopVerdict(node, _node_role(snapshot, controllers, node), is_away=True)
+        for node in requested & stopped
     ]
     # During a controller election, no node reports who the controllers are.
-    unknown_blocks = (controllers.general or CONTROLLERS_UNSEEN,)
-    verdicts += [Verdict(node, Role.CONTROLLER, unknown_blocks) for node in requested - known]
+    unknown_blocks = (controllers.general or CONTROLLERS_UNKNOWN,)
+    verdicts += [StopVerdict(node, NodeRole.CONTROLLER, unknown_blocks) for node in requested - known]
     verdicts += _assess_running_nodes(snapshot, controllers, stop_of, answering, margin, evidence)
-    verdicts.sort(key=lambda verdict: (verdict.role is Role.CONTROLLER, verdict.id))
-    return Judgement(tuple(verdicts), nodes is not None)
+    verdicts.sort(key=lambda verdict: (verdict.role is NodeRole.CONTROLLER, verdict.id))
+    return StopAssessment(tuple(verdicts), nodes is not None)
 
 
 def _assess_running_nodes(
     snapshot: ClusterSnapshot,
-    controllers: Controllers,
+    controllers: ControllerQuorum,
     stop_of: Mapping[int, frozenset[int]],
     answering: Collection[int] | None,
     margin: int,
-    evidence: Evidence | None,
-) -> Iterator[Verdict]:
+    evidence: ProbeResults | None,
+) -> Iterator[StopVerdict]:
     """Yield a verdict for each running node by checking every precondition.
 
     `stop_of` maps a node to all nodes that stop with it.
     """
     up = frozenset(broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP)
     responding = up if answering is None else up.intersection(answering)
-    survey = Survey(stop_of, responding, margin)
+    survey = StopSurvey(stop_of, responding, margin)
     survey.scan(snapshot.topics)
     harms, has_lists = survey.reasons(), survey.has_replica_lists
     cluster_checks = check_cluster(snapshot, controllers, responding, evidence)
@@ -77,12 +78,12 @@ def _assess_running_nodes(
             if controllers.general is None and (lost := controllers.majority_loss(stop)) is not None:
                 node_harms.append(lost)
         avoidable = (reason for reason, is_unavoidable in node_harms if not is_unavoidable)
-        yield Verdict(
+        yield StopVerdict(
             node,
             _node_role(snapshot, controllers, node),
-            worst_first(chain(avoidable, *checks.values())),
-            worst_first(reason for reason, is_unavoidable in node_harms if is_unavoidable),
-            snapshot.shares.get(node, NOTHING).leaders,
+            sort_by_severity(chain(avoidable, *checks.values())),
+            sort_by_severity(reason for reason, is_unavoidable in node_harms if is_unavoidable),
+            snapshot.shares.get(node, EMPTY_SHARE).leaders,
             survey.one_from_refusing[node],
             survey.one_from_offline[node],
             is_active=node == _active_controller_id(snapshot, controllers),
@@ -91,45 +92,47 @@ def _assess_running_nodes(
         )
 
 
-def with_blocks(judgement: Judgement, blocks: Iterable[Reason]) -> Judgement:
+def with_blocks(judgement: StopAssessment, blocks: Iterable[UnsafeReason]) -> StopAssessment:
     """Return the assessment with these blocks added to every verdict."""
     added = tuple(blocks)
-    verdicts = (replace(verdict, blocks=merged((*verdict.blocks, *added))) for verdict in judgement.verdicts)
+    verdicts = (
+        replace(verdict, blocks=merge_reasons((*verdict.blocks, *added))) for verdict in judgement.verdicts
+    )
     return replace(judgement, verdicts=tuple(verdicts))
 
 
 def node_ids(snapshot: ClusterSnapshot) -> frozenset[int]:
     """Return the IDs of all brokers and of the controllers that are currently known."""
-    return controllers_of(snapshot).voters.union(broker.id for broker in snapshot.brokers)
+    return controller_quorum(snapshot).voters.union(broker.id for broker in snapshot.brokers)
 
 
-def as_one(together: Judgement) -> Verdict:
+def combine_verdicts(together: StopAssessment) -> StopVerdict:
     """Merge the verdicts of nodes that stop together into one, counting each partition once.
 
     The result has the ID and role of the first node.
     """
     first = together.verdicts[0]
-    blocks = merged(reason for verdict in together.verdicts for reason in verdict.blocks)
-    warnings = merged(reason for verdict in together.verdicts for reason in verdict.warnings)
+    blocks = merge_reasons(reason for verdict in together.verdicts for reason in verdict.blocks)
+    warnings = merge_reasons(reason for verdict in together.verdicts for reason in verdict.warnings)
     checked = frozenset(precondition for verdict in together.verdicts for precondition in verdict.checked)
-    return Verdict(first.id, first.role, blocks, warnings, checked=checked)
+    return StopVerdict(first.id, first.role, blocks, warnings, checked=checked)
 
 
-def _stopped_nodes(snapshot: ClusterSnapshot, controllers: Controllers) -> frozenset[int]:
+def _stopped_nodes(snapshot: ClusterSnapshot, controllers: ControllerQuorum) -> frozenset[int]:
     """Return the nodes that are down in every role. A combined node still votes while its broker recovers its logs."""
     dedicated = (controllers.silent & controllers.voters) - {broker.id for broker in snapshot.brokers}
     missing = (broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING)
     return dedicated.union(filter(controllers.is_down, missing))
 
 
-def _active_controller_id(snapshot: ClusterSnapshot, controllers: Controllers) -> int | None:
+def _active_controller_id(snapshot: ClusterSnapshot, controllers: ControllerQuorum) -> int | None:
     if snapshot.mode is Mode.ZOOKEEPER and snapshot.controller is not None:
         return snapshot.controller.id
     return controllers.leader
 
 
-def _node_role(snapshot: ClusterSnapshot, controllers: Controllers, node: int) -> Role:
+def _node_role(snapshot: ClusterSnapshot, controllers: ControllerQuorum, node: int) -> NodeRole:
     """Return whether a node is a broker, a controller or both."""
     if node not in controllers.voters:
-        return Role.BROKER
-    return Role.CONTROLLER if snapshot.broker(node) is None else Role.BOTH
+        return NodeRole.BROKER
+    return NodeRole.CONTROLLER if snapshot.broker(node) is None else NodeRole.BOTH

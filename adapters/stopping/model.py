@@ -26,12 +26,12 @@ class ReasonKind(StrEnum):
     MOVING = "moving"
     """A reassignment is adding a replica to this broker, and the replica is not in sync yet."""
     UNKNOWN = "unknown"
-    """Required information is missing. `Reason.unseen` says which."""
+    """Required information is missing. `UnsafeReason.unseen` says which."""
     NO_MARGIN = "no-margin"
     """The ISR would meet min ISR, but not the requested margin above it."""
 
 
-class Role(StrEnum):
+class NodeRole(StrEnum):
     """The role of a node: broker, controller or both."""
 
     BROKER = "broker"
@@ -39,7 +39,7 @@ class Role(StrEnum):
     BOTH = "both"
 
 
-class Unseen(StrEnum):
+class MissingEvidence(StrEnum):
     """The kinds of missing information that prevent a verdict on a stop."""
 
     BROKERS = "brokers"
@@ -87,7 +87,7 @@ class Precondition(StrEnum):
     """No partition goes offline or below min ISR, except those in the warnings."""
 
 
-class Status(StrEnum):
+class PreconditionStatus(StrEnum):
     """The result of checking one precondition."""
 
     VERIFIED = "verified"
@@ -95,7 +95,7 @@ class Status(StrEnum):
     UNVERIFIED = "unverified"
 
 
-class Answer(StrEnum):
+class StopAnswer(StrEnum):
     """The answer to whether a stop is safe."""
 
     YES = "yes"
@@ -109,27 +109,27 @@ _BY_KIND: Final = {
     ReasonKind.MOVING: Precondition.REASSIGNMENTS,
 }
 _BY_UNSEEN: Final = {
-    Unseen.BROKERS: Precondition.BROKERS,
-    Unseen.MINIMUM: Precondition.PARTITIONS,
-    Unseen.TOPICS: Precondition.TOPICS,
-    Unseen.CONTROLLERS: Precondition.CONTROLLER,
-    Unseen.ZOOKEEPER: Precondition.ZOOKEEPER,
-    Unseen.REPLICAS: Precondition.REPLICA_LISTS,
-    Unseen.REASSIGNMENTS: Precondition.REASSIGNMENTS,
-    Unseen.METADATA: Precondition.METADATA,
-    Unseen.CONFIRMATION: Precondition.METADATA,
+    MissingEvidence.BROKERS: Precondition.BROKERS,
+    MissingEvidence.MINIMUM: Precondition.PARTITIONS,
+    MissingEvidence.TOPICS: Precondition.TOPICS,
+    MissingEvidence.CONTROLLERS: Precondition.CONTROLLER,
+    MissingEvidence.ZOOKEEPER: Precondition.ZOOKEEPER,
+    MissingEvidence.REPLICAS: Precondition.REPLICA_LISTS,
+    MissingEvidence.REASSIGNMENTS: Precondition.REASSIGNMENTS,
+    MissingEvidence.METADATA: Precondition.METADATA,
+    MissingEvidence.CONFIRMATION: Precondition.METADATA,
 }
 _DEPENDS_ON: Final = {
     Precondition.QUORUM: (Precondition.CONTROLLER,),
     Precondition.PARTITIONS: (Precondition.METADATA, Precondition.TOPICS, Precondition.REPLICA_LISTS),
 }
 """The inputs of each precondition. Finding no harm proves nothing while one of them is not verified."""
-_SYMPTOMS: Final = (Unseen.BROKERS, Unseen.MINIMUM, Unseen.CONTROLLERS)
+_SYMPTOMS: Final = (MissingEvidence.BROKERS, MissingEvidence.MINIMUM, MissingEvidence.CONTROLLERS)
 """The missing evidence that comes with a visible fault: a silent broker, an out-of-sync replica or an election."""
 
 
 @frozen
-class Reason:
+class UnsafeReason:
     """One reason against stopping a node, with all partitions that it affects."""
 
     kind: ReasonKind
@@ -141,7 +141,7 @@ class Reason:
     """The nodes that must come back or catch up. If it is empty, no node helps, but stopping fewer at once may."""
     ready_in_s: float | None = None
     """The estimated seconds until those nodes catch up at the current rate, or None if unknown."""
-    unseen: Unseen | None = None
+    unseen: MissingEvidence | None = None
     is_so_now: bool = False
     """Whether the problem already exists, regardless of the stop."""
     detail: str | None = None
@@ -159,10 +159,10 @@ class Reason:
         return _BY_KIND.get(self.kind, Precondition.PARTITIONS)
 
     @property
-    def status(self) -> Status:
+    def status(self) -> PreconditionStatus:
         """Return the status that this reason gives its precondition when it blocks a stop."""
-        is_observed = self.kind is not ReasonKind.UNKNOWN or self.unseen is Unseen.BROKERS
-        return Status.VIOLATED if is_observed else Status.UNVERIFIED
+        is_observed = self.kind is not ReasonKind.UNKNOWN or self.unseen is MissingEvidence.BROKERS
+        return PreconditionStatus.VIOLATED if is_observed else PreconditionStatus.UNVERIFIED
 
     @property
     def is_inconclusive(self) -> bool:
@@ -176,14 +176,14 @@ class Reason:
 
 
 @frozen
-class Verdict:
+class StopVerdict:
     """The verdict on stopping one node, alone or together with the other assessed nodes."""
 
     id: int
-    role: Role
-    blocks: tuple[Reason, ...] = ()
+    role: NodeRole
+    blocks: tuple[UnsafeReason, ...] = ()
     """The reasons that block the stop, worst first. Waiting usually clears them."""
-    warnings: tuple[Reason, ...] = ()
+    warnings: tuple[UnsafeReason, ...] = ()
     """The harm that occurs on every restart of this node."""
     leaders: int = 0
     """The number of partitions that the node leads now, which other brokers would take over."""
@@ -206,23 +206,24 @@ class Verdict:
         return not self.blocks
 
     @property
-    def answer(self) -> Answer:
+    def answer(self) -> StopAnswer:
         """Return yes if nothing blocks the stop, unknown if all blocks are inconclusive, and otherwise no."""
         return _answer_for_blocks(self.blocks)
 
     @property
-    def preconditions(self) -> Mapping[Precondition, Status]:
+    def preconditions(self) -> Mapping[Precondition, PreconditionStatus]:
         """Return the status of every precondition that applies, in a fixed order."""
-        statuses = dict.fromkeys(self.checked, Status.VERIFIED)
+        statuses = dict.fromkeys(self.checked, PreconditionStatus.VERIFIED)
         for reason in self.blocks:
-            if statuses.get(reason.precondition) is not Status.VIOLATED:
+            if statuses.get(reason.precondition) is not PreconditionStatus.VIOLATED:
                 statuses[reason.precondition] = reason.status
         for dependent, inputs in _DEPENDS_ON.items():
             lacks_input = any(
-                statuses.get(required, Status.VERIFIED) is not Status.VERIFIED for required in inputs
+                statuses.get(required, PreconditionStatus.VERIFIED) is not PreconditionStatus.VERIFIED
+                for required in inputs
             )
-            if lacks_input and statuses.get(dependent) is Status.VERIFIED:
-                statuses[dependent] = Status.UNVERIFIED
+            if lacks_input and statuses.get(dependent) is PreconditionStatus.VERIFIED:
+                statuses[dependent] = PreconditionStatus.UNVERIFIED
         return {
             precondition: statuses[precondition] for precondition in Precondition if precondition in statuses
         }
@@ -231,16 +232,18 @@ class Verdict:
     def unverified(self) -> tuple[Precondition, ...]:
         """Return the preconditions that lack evidence."""
         return tuple(
-            precondition for precondition, status in self.preconditions.items() if status is Status.UNVERIFIED
+            precondition
+            for precondition, status in self.preconditions.items()
+            if status is PreconditionStatus.UNVERIFIED
         )
 
 
 @method_aliases(of="verdict_for")
 @frozen
-class Judgement:
+class StopAssessment:
     """The stop verdicts for a set of nodes, with brokers before controllers and each sorted by ID."""
 
-    verdicts: tuple[Verdict, ...] = ()
+    verdicts: tuple[StopVerdict, ...] = ()
     are_together: bool = False
     """Whether the nodes would be stopped at the same time, rather than one at a time."""
 
@@ -250,22 +253,22 @@ class Judgement:
         return all(verdict.may_stop for verdict in self.verdicts)
 
     @property
-    def blocks(self) -> tuple[Reason, ...]:
+    def blocks(self) -> tuple[UnsafeReason, ...]:
         """Return the blocking reasons of all verdicts."""
         return tuple(reason for verdict in self.verdicts for reason in verdict.blocks)
 
     @property
-    def answer(self) -> Answer:
+    def answer(self) -> StopAnswer:
         """Return the overall answer for all nodes."""
         return _answer_for_blocks(self.blocks)
 
-    def verdict_for(self, node: int) -> Verdict | None:
+    def verdict_for(self, node: int) -> StopVerdict | None:
         """Return the verdict for a node, or None if it was not assessed."""
         return next((verdict for verdict in self.verdicts if verdict.id == node), None)
 
 
-def _answer_for_blocks(blocks: Sequence[Reason]) -> Answer:
+def _answer_for_blocks(blocks: Sequence[UnsafeReason]) -> StopAnswer:
     """Return yes if there are no blocks, unknown if all are inconclusive, and otherwise no."""
     if not blocks:
-        return Answer.YES
-    return Answer.UNKNOWN if all(reason.is_inconclusive for reason in blocks) else Answer.NO
+        return StopAnswer.YES
+    return StopAnswer.UNKNOWN if all(reason.is_inconclusive for reason in blocks) else StopAnswer.NO

@@ -9,19 +9,19 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Final, TypeAlias
 
-from ktui.adapters.cluster.broker_shares import NOTHING
-from ktui.adapters.cluster.model import HIDDEN, NO_ZOOKEEPER, NONE_TOLD, ClusterSnapshot, Mode
-from ktui.adapters.polling.mode_and_log_dirs import MovesPoller
-from ktui.adapters.stopping.majority import CONTROLLERS_UNSEEN, Controllers
-from ktui.adapters.stopping.model import Precondition, Reason, ReasonKind, Unseen
+from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_TOPICS_RETURNED, NO_ZOOKEEPER, ClusterSnapshot, Mode
+from ktui.adapters.polling.mode_and_log_dirs import ReassignmentsPoller
+from ktui.adapters.stopping.majority import CONTROLLERS_UNKNOWN, ControllerQuorum
+from ktui.adapters.stopping.model import MissingEvidence, Precondition, ReasonKind, UnsafeReason
 from ktui.frozen import frozen
 
-Blocks: TypeAlias = tuple[Reason, ...]
+Blocks: TypeAlias = tuple[UnsafeReason, ...]
 VERIFIED: Final[Blocks] = ()
 
 
 @frozen
-class Evidence:
+class ProbeResults:
     """The results of the precondition checks that need their own requests (`probes.py`)."""
 
     topics: Blocks
@@ -30,14 +30,16 @@ class Evidence:
     """Whether brokers that all run in ZooKeeper mode are configured to follow a KRaft controller."""
 
 
-def unverified(what: Unseen, detail: str | None = None, *, is_permanent: bool = False) -> Blocks:
+def unverified_blocks(
+    what: MissingEvidence, detail: str | None = None, *, is_permanent: bool = False
+) -> Blocks:
     """Return the block for a precondition that lacks evidence."""
-    return (Reason(ReasonKind.UNKNOWN, unseen=what, detail=detail, is_permanent=is_permanent),)
+    return (UnsafeReason(ReasonKind.UNKNOWN, unseen=what, detail=detail, is_permanent=is_permanent),)
 
 
-def zookeeper_is_down(detail: str | None = None) -> Blocks:
+def zookeeper_down_blocks(detail: str | None = None) -> Blocks:
     """Return the block for a ZooKeeper that does not respond."""
-    return (Reason(ReasonKind.NO_ZOOKEEPER, is_so_now=True, detail=detail),)
+    return (UnsafeReason(ReasonKind.NO_ZOOKEEPER, is_so_now=True, detail=detail),)
 
 
 def uses_zookeeper(snapshot: ClusterSnapshot) -> bool:
@@ -46,7 +48,10 @@ def uses_zookeeper(snapshot: ClusterSnapshot) -> bool:
 
 
 def check_cluster(
-    snapshot: ClusterSnapshot, controllers: Controllers, answering: Collection[int], evidence: Evidence | None
+    snapshot: ClusterSnapshot,
+    controllers: ControllerQuorum,
+    answering: Collection[int],
+    evidence: ProbeResults | None,
 ) -> Mapping[Precondition, Blocks]:
     """Check what every stop needs: complete metadata, and a control plane that can move leaders."""
     checks = {
@@ -62,7 +67,7 @@ def check_broker(
     snapshot: ClusterSnapshot,
     broker: int,
     silent: Collection[int],
-    evidence: Evidence | None,
+    evidence: ProbeResults | None,
     *,
     has_replica_lists: bool,
 ) -> Mapping[Precondition, Blocks]:
@@ -70,9 +75,11 @@ def check_broker(
 
     `silent` are the other live brokers that did not respond.
     """
-    no_response = Reason(ReasonKind.UNKNOWN, waits_for=tuple(sorted(silent)), unseen=Unseen.BROKERS)
-    no_lists = unverified(
-        Unseen.REPLICAS, "Metadata lists no replicas for some partitions", is_permanent=True
+    no_response = UnsafeReason(
+        ReasonKind.UNKNOWN, waits_for=tuple(sorted(silent)), unseen=MissingEvidence.BROKERS
+    )
+    no_lists = unverified_blocks(
+        MissingEvidence.REPLICAS, "Metadata lists no replicas for some partitions", is_permanent=True
     )
     return {
         Precondition.BROKERS: (no_response,) if silent else VERIFIED,
@@ -85,11 +92,11 @@ def check_broker(
 def _check_metadata(snapshot: ClusterSnapshot) -> Blocks:
     """Return a block unless the cluster's metadata was loaded completely."""
     is_complete = snapshot.brokers_loaded and snapshot.is_loaded and not snapshot.is_partial
-    return VERIFIED if is_complete else unverified(Unseen.METADATA)
+    return VERIFIED if is_complete else unverified_blocks(MissingEvidence.METADATA)
 
 
 def _check_controller(
-    snapshot: ClusterSnapshot, controllers: Controllers, answering: Collection[int]
+    snapshot: ClusterSnapshot, controllers: ControllerQuorum, answering: Collection[int]
 ) -> Blocks:
     """Return a block unless the cluster is known to have a working active controller."""
     if controllers.general is not None:
@@ -98,27 +105,27 @@ def _check_controller(
         return VERIFIED
     if snapshot.mode is not Mode.ZOOKEEPER:
         detail = "the brokers report neither KRaft nor ZooKeeper mode"
-        return unverified(Unseen.CONTROLLERS, detail, is_permanent=True)
+        return unverified_blocks(MissingEvidence.CONTROLLERS, detail, is_permanent=True)
     # Brokers keep naming the last controller after it has died, so it has to respond itself.
     responds = snapshot.controller is not None and snapshot.controller.id in answering
-    return VERIFIED if responds else (CONTROLLERS_UNSEEN,)
+    return VERIFIED if responds else (CONTROLLERS_UNKNOWN,)
 
 
-def _check_zookeeper(snapshot: ClusterSnapshot, evidence: Evidence | None) -> Blocks:
+def _check_zookeeper(snapshot: ClusterSnapshot, evidence: ProbeResults | None) -> Blocks:
     """Return a block if the snapshot shows that ZooKeeper is down, or if the probe did not verify it."""
     for failure in snapshot.faults:
         if (failure.what, failure.where) == NO_ZOOKEEPER:
-            return zookeeper_is_down(failure.reason)
+            return zookeeper_down_blocks(failure.reason)
     return VERIFIED if evidence is None else evidence.zookeeper
 
 
-def _check_topic_visibility(snapshot: ClusterSnapshot, evidence: Evidence | None) -> Blocks:
+def _check_topic_visibility(snapshot: ClusterSnapshot, evidence: ProbeResults | None) -> Blocks:
     """Return a block if some topics are, or may be, hidden from the principal."""
     if evidence is not None and evidence.topics:
         return evidence.topics
     for failure in snapshot.faults:
-        if (failure.what, failure.where) in (HIDDEN, NONE_TOLD):
-            return unverified(Unseen.TOPICS, failure.reason)
+        if (failure.what, failure.where) in (HIDDEN_TOPICS, NO_TOPICS_RETURNED):
+            return unverified_blocks(MissingEvidence.TOPICS, failure.reason)
     return VERIFIED
 
 
@@ -127,9 +134,9 @@ def _check_reassignments(snapshot: ClusterSnapshot, broker: int) -> Blocks:
 
     Without out-of-sync replicas the list is not needed, because no replica is being added.
     """
-    share = snapshot.shares.get(broker, NOTHING)
+    share = snapshot.shares.get(broker, EMPTY_SHARE)
     if share.in_sync < share.replicas:
         for failure in snapshot.faults:
-            if failure.what == MovesPoller.what:
-                return unverified(Unseen.REASSIGNMENTS, failure.reason)
+            if failure.what == ReassignmentsPoller.what:
+                return unverified_blocks(MissingEvidence.REASSIGNMENTS, failure.reason)
     return VERIFIED

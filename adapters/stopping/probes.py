@@ -14,20 +14,24 @@ from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.requests.api_versions import api_versions, mode_of
+from ktui.adapters.client.requests.api_versions import api_versions, detect_mode
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.cluster.model import MIN_ISR, ClusterSnapshot, Mode
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupported
-from ktui.adapters.polling.hidden_topics import hidden_count, sort_missing, unlisted_names
-from ktui.adapters.stopping.model import Unseen
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError
+from ktui.adapters.polling.hidden_topics import (
+    classify_missing_in_batches,
+    hidden_topics_message,
+    unlisted_names,
+)
+from ktui.adapters.stopping.model import MissingEvidence
 from ktui.adapters.stopping.preconditions import (
     VERIFIED,
     Blocks,
-    Evidence,
-    unverified,
+    ProbeResults,
+    unverified_blocks,
     uses_zookeeper,
-    zookeeper_is_down,
+    zookeeper_down_blocks,
 )
 
 if TYPE_CHECKING:
@@ -35,14 +39,14 @@ if TYPE_CHECKING:
 
 LISTING_MAX_AGE_S: Final = 60.0
 """The time for which a replica listing is reused. In a large cluster, each listing is megabytes."""
-LISTED_AT_ONCE: Final = 4
-PROBED_TOPICS: Final = 20
+MAX_CONCURRENT_LISTINGS: Final = 4
+MAX_PROBED_TOPICS: Final = 20
 """The number of topics per DescribeConfigs probe. The principal may lack the permission on some of them."""
-_PERMANENT_ERRORS: Final = (AuthorizationError, NotSupported)
+_PERMANENT_ERRORS: Final = (AuthorizationError, NotSupportedError)
 _USE_ZOOKEEPER: Final = "pass -z to check ZooKeeper directly"
 
 
-class Probes:
+class StopProbes:
     """A collector of evidence on hidden topics and ZooKeeper health for one cluster.
 
     Concurrent checks share an instance, so that their requests run one after the other.
@@ -58,11 +62,11 @@ class Probes:
         self._listed: frozenset[int] = frozenset()
         self._listed_at = -inf
         """The wall-clock time of the last listing. That clock keeps running while the machine sleeps."""
-        self._listing_result = unverified(Unseen.TOPICS)
+        self._listing_result = unverified_blocks(MissingEvidence.TOPICS)
 
     async def collect(
         self, snapshot: ClusterSnapshot, answering: frozenset[int], visible: Collection[str]
-    ) -> Evidence:
+    ) -> ProbeResults:
         """Probe for hidden topics and, where it is used, for ZooKeeper's health.
 
         `answering` are the brokers to query, and `visible` the topics that their Metadata responses named.
@@ -70,14 +74,16 @@ class Probes:
         async with self._lock:
             topics = await self._check_topics(answering, visible)
             if not uses_zookeeper(snapshot):
-                return Evidence(topics, unverified(Unseen.ZOOKEEPER))
+                return ProbeResults(topics, unverified_blocks(MissingEvidence.ZOOKEEPER))
             if self._zookeeper is not None:
-                return Evidence(topics, await self._check_session(self._zookeeper))
+                return ProbeResults(topics, await self._check_session(self._zookeeper))
             try:
                 link, is_migrating = await self._zookeeper_mode_broker(snapshot, answering)
             except AdapterError as error:
-                return Evidence(topics, unverified(Unseen.ZOOKEEPER, f"{error}; {_USE_ZOOKEEPER}"))
-            return Evidence(
+                return ProbeResults(
+                    topics, unverified_blocks(MissingEvidence.ZOOKEEPER, f"{error}; {_USE_ZOOKEEPER}")
+                )
+            return ProbeResults(
                 topics, await _check_topic_configs(link, _probed_topics(snapshot, visible)), is_migrating
             )
 
@@ -85,7 +91,7 @@ class Probes:
         """Return a block if the brokers' log directories hold topics hidden from the principal, or cannot be listed."""
         if brokers <= self._listed and 0 <= time.time() - self._listed_at <= LISTING_MAX_AGE_S:
             return self._listing_result
-        semaphore = asyncio.Semaphore(LISTED_AT_ONCE)
+        semaphore = asyncio.Semaphore(MAX_CONCURRENT_LISTINGS)
 
         async def topics_on(broker: int) -> Collection[str] | AdapterError:
             async with semaphore:
@@ -102,18 +108,22 @@ class Probes:
         for broker, listing in zip(ids, await asyncio.gather(*map(topics_on, ids)), strict=True):
             if isinstance(listing, AdapterError):
                 detail = f"broker {broker} did not list its replicas: {listing}"
-                return unverified(Unseen.TOPICS, detail, is_permanent=isinstance(listing, _PERMANENT_ERRORS))
+                return unverified_blocks(
+                    MissingEvidence.TOPICS, detail, is_permanent=isinstance(listing, _PERMANENT_ERRORS)
+                )
             listings.append(listing)
         try:
             names = await unlisted_names(listings, visible)
             link = partial(self._client.link, ApiKey.METADATA, is_large=True)
-            hidden = (await sort_missing(lambda: link(ids[0]), names)).hidden
+            hidden = (await classify_missing_in_batches(lambda: link(ids[0]), names)).hidden
         except AdapterError as error:
-            return unverified(Unseen.TOPICS, str(error), is_permanent=isinstance(error, _PERMANENT_ERRORS))
+            return unverified_blocks(
+                MissingEvidence.TOPICS, str(error), is_permanent=isinstance(error, _PERMANENT_ERRORS)
+            )
         self._listed, self._listed_at, self._listing_result = brokers, time.time(), VERIFIED
         if hidden:
-            detail = hidden_count(len(hidden), is_any=bool(visible))
-            self._listing_result = unverified(Unseen.TOPICS, detail, is_permanent=True)
+            detail = hidden_topics_message(len(hidden), is_any=bool(visible))
+            self._listing_result = unverified_blocks(MissingEvidence.TOPICS, detail, is_permanent=True)
         return self._listing_result
 
     async def _check_session(self, zookeeper: ZooKeeperSource) -> Blocks:
@@ -122,9 +132,9 @@ class Probes:
             async with asyncio.timeout(self._timeout_s):
                 await zookeeper.registrations()
         except (AdapterError, TimeoutError) as error:
-            return zookeeper_is_down(zookeeper.last_error() or str(error) or "the request timed out")
+            return zookeeper_down_blocks(zookeeper.last_error() or str(error) or "the request timed out")
         last_error = zookeeper.last_error()
-        return VERIFIED if last_error is None else unverified(Unseen.ZOOKEEPER, last_error)
+        return VERIFIED if last_error is None else unverified_blocks(MissingEvidence.ZOOKEEPER, last_error)
 
     async def _zookeeper_mode_broker(
         self, snapshot: ClusterSnapshot, answering: frozenset[int]
@@ -136,9 +146,9 @@ class Probes:
         controller = None if snapshot.controller is None else snapshot.controller.id
         for broker in sorted(answering, key=lambda broker: (broker != controller, broker)):
             versions = await self._client.on_broker(ApiKey.API_VERSIONS, broker, api_versions)
-            if mode_of(versions) is Mode.ZOOKEEPER:
+            if detect_mode(versions) is Mode.ZOOKEEPER:
                 return self._client.link(ApiKey.DESCRIBE_CONFIGS, broker), versions.is_migrating
-        raise NotSupported("no responding broker runs in ZooKeeper mode")
+        raise NotSupportedError("no responding broker runs in ZooKeeper mode")
 
 
 async def _check_topic_configs(link: Link, names: Sequence[str]) -> Blocks:
@@ -149,7 +159,7 @@ async def _check_topic_configs(link: Link, names: Sequence[str]) -> Blocks:
     """
     if not names:
         detail = f"no topic is available for the ZooKeeper check; {_USE_ZOOKEEPER}"
-        return unverified(Unseen.ZOOKEEPER, detail, is_permanent=True)
+        return unverified_blocks(MissingEvidence.ZOOKEEPER, detail, is_permanent=True)
     failure: AdapterError | None
     try:
         configs, refusals = await fetch_topic_settings(link, names, (MIN_ISR,))
@@ -160,7 +170,9 @@ async def _check_topic_configs(link: Link, names: Sequence[str]) -> Blocks:
             return VERIFIED
         failure = next(iter(refusals.values()), None)
     detail = f"{failure or 'DescribeConfigs returned no topic'}; {_USE_ZOOKEEPER}"
-    return unverified(Unseen.ZOOKEEPER, detail, is_permanent=isinstance(failure, _PERMANENT_ERRORS))
+    return unverified_blocks(
+        MissingEvidence.ZOOKEEPER, detail, is_permanent=isinstance(failure, _PERMANENT_ERRORS)
+    )
 
 
 def _probed_topics(snapshot: ClusterSnapshot, visible: Collection[str]) -> Sequence[str]:
@@ -168,4 +180,4 @@ def _probed_topics(snapshot: ClusterSnapshot, visible: Collection[str]) -> Seque
     for topic in snapshot.topics:
         if topic.settings.min_isr is not None and topic.name in visible:
             return (topic.name,)
-    return tuple(islice(visible, PROBED_TOPICS))
+    return tuple(islice(visible, MAX_PROBED_TOPICS))

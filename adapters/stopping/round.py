@@ -13,14 +13,14 @@ from typing import Final
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-SETTLED_S: Final = 10.0
+SETTLE_TIME_S: Final = 10.0
 """The time after which the reported state of a restarted broker is trusted.
 
 Until Kafka notices a dead broker (9 s by default), it still reports its replicas as in sync.
 """
 
 
-class Stage(StrEnum):
+class RestartStage(StrEnum):
     """The stage that a node has reached in a rolling restart."""
 
     TO_GO = "to-go"
@@ -34,11 +34,11 @@ class Stage(StrEnum):
     """The user excluded the node, so the restart does not wait for it."""
 
 
-_IN_PROGRESS_STAGES: Final = (Stage.AWAY, Stage.CATCHING_UP, Stage.LEADERS_AWAY)
+_IN_PROGRESS_STAGES: Final = (RestartStage.AWAY, RestartStage.CATCHING_UP, RestartStage.LEADERS_AWAY)
 
 
 @frozen
-class Node:
+class RestartNodeState:
     """The current state of a broker or controller, as a rolling restart sees it."""
 
     id: int
@@ -62,17 +62,17 @@ class Node:
 
 @method_aliases(after="advance", left_s="remaining_s")
 @frozen
-class Turn:
+class NodeRestart:
     """The progress of one node through a rolling restart."""
 
-    node: Node
-    stage: Stage
+    node: RestartNodeState
+    stage: RestartStage
     since: float | None
     """The time at which the node entered its stage, or None if that was before tracking began."""
     back_at: float | None = None
     behind_then: int = 0
     """The highest number of out-of-sync replicas since the node came back."""
-    before_silence: Turn | None = None
+    before_silence: NodeRestart | None = None
     """The node's progress before it stopped responding. Silence alone does not count as a restart."""
 
     def remaining_s(self, now: float) -> float | None:
@@ -82,12 +82,16 @@ class Turn:
             return None
         return self.node.behind * (now - self.back_at) / caught_up
 
-    def advance(self, node: Node, now: float, began_at: float, *, is_next: bool) -> Turn:
+    def advance(self, node: RestartNodeState, now: float, began_at: float, *, is_next: bool) -> NodeRestart:
         """Return the node's progress after a new observation, in a rolling restart that began at `began_at`."""
-        if self.stage is Stage.LEFT_OUT:
+        if self.stage is RestartStage.LEFT_OUT:
             return replace(self, node=node)
         if not node.is_up:
-            away = self if self.stage is Stage.AWAY else Turn(node, Stage.AWAY, now, before_silence=self)
+            away = (
+                self
+                if self.stage is RestartStage.AWAY
+                else NodeRestart(node, RestartStage.AWAY, now, before_silence=self)
+            )
             return replace(
                 away, node=node, before_silence=away.before_silence if node.is_only_silent else None
             )
@@ -98,8 +102,8 @@ class Turn:
         # The next controller has restarted if it lost leadership, however briefly. Any other one only lost an
         # election.
         is_back = is_back or (is_next and node.is_controller and self.node.is_active and not node.is_active)
-        if self.stage is Stage.AWAY or is_back:
-            return Turn(node, Stage.CATCHING_UP, now, back_at=now, behind_then=node.behind)
+        if self.stage is RestartStage.AWAY or is_back:
+            return NodeRestart(node, RestartStage.CATCHING_UP, now, back_at=now, behind_then=node.behind)
         if self.stage not in _IN_PROGRESS_STAGES:
             return replace(self, node=node)
         stage = self._recovery_stage(node, now)
@@ -107,15 +111,15 @@ class Turn:
         peak_behind = max(self.behind_then, node.behind)
         return replace(self, node=node, stage=stage, since=since, behind_then=peak_behind)
 
-    def _recovery_stage(self, node: Node, now: float) -> Stage:
+    def _recovery_stage(self, node: RestartNodeState, now: float) -> RestartStage:
         """Return the stage of a node that is back up: catching up, waiting for its leaderships, or done."""
-        is_settled = self.back_at is not None and now - self.back_at >= SETTLED_S
+        is_settled = self.back_at is not None and now - self.back_at >= SETTLE_TIME_S
         if node.behind or not is_settled:
-            return Stage.CATCHING_UP
-        return Stage.DONE if node.leaders_away == 0 else Stage.LEADERS_AWAY
+            return RestartStage.CATCHING_UP
+        return RestartStage.DONE if node.leaders_away == 0 else RestartStage.LEADERS_AWAY
 
 
-class Advice(StrEnum):
+class RestartAdvice(StrEnum):
     """The next step that a rolling restart recommends to the operator."""
 
     STOP = "stop"
@@ -132,10 +136,10 @@ class Advice(StrEnum):
 
 @method_aliases(after="advance", at="in_stages", holds="should_hold", turned="toggle_excluded")
 @frozen
-class Round:
+class RollingRestart:
     """The immutable state of a rolling restart: each node's progress, and any new problems in the cluster."""
 
-    turns: Mapping[int, Turn] = field(default_factory=dict)
+    turns: Mapping[int, NodeRestart] = field(default_factory=dict)
     troubles: frozenset[str] = frozenset()
     """The keys of the problems that appeared during the rolling restart and that no restart explains."""
     known: frozenset[str] | None = None
@@ -146,7 +150,9 @@ class Round:
     asked_about: int | None = None
     """The node that the user wants to stop. It goes first, unless it is the active controller."""
 
-    def advance(self, nodes: Iterable[Node], wrong: Collection[str], now: float) -> Round:
+    def advance(
+        self, nodes: Iterable[RestartNodeState], wrong: Collection[str], now: float
+    ) -> RollingRestart:
         """Return the state after a new observation. `wrong` holds the keys of the problems that no restart explains."""
         if self.known is None:
             return replace(self, known=frozenset(wrong), began_at=now).advance(nodes, wrong, now)
@@ -160,35 +166,41 @@ class Round:
         updated = replace(self, turns=turns, troubles=frozenset(wrong) - known, known=known, is_over=False)
         if self.is_over and any(map(_is_restarted_broker, updated.waits_for)):
             requeued = {
-                turn.node.id: Turn(turn.node, Stage.TO_GO, now) for turn in updated.in_stages(Stage.DONE)
+                turn.node.id: NodeRestart(turn.node, RestartStage.TO_GO, now)
+                for turn in updated.in_stages(RestartStage.DONE)
             }
             return replace(updated, turns=turns | requeued)
         return replace(
             updated,
-            is_over=not updated.in_stages(Stage.TO_GO) and (self.is_over or updated.advice is Advice.DONE),
+            is_over=not updated.in_stages(RestartStage.TO_GO)
+            and (self.is_over or updated.advice is RestartAdvice.DONE),
         )
 
-    def _advance_node(self, node: Node, now: float, next_turn: Turn | None) -> Turn:
+    def _advance_node(self, node: RestartNodeState, now: float, next_turn: NodeRestart | None) -> NodeRestart:
         """Return a node's updated progress, or its initial progress if the node is new."""
         before = self.turns.get(node.id)
         if before is not None:
             return before.advance(node, now, self.began_at, is_next=before is next_turn)
-        return Turn(node, Stage.TO_GO, now) if node.is_up else Turn(node, Stage.AWAY, node.since)
+        return (
+            NodeRestart(node, RestartStage.TO_GO, now)
+            if node.is_up
+            else NodeRestart(node, RestartStage.AWAY, node.since)
+        )
 
-    def toggle_excluded(self, id: int, now: float) -> Round:
+    def toggle_excluded(self, id: int, now: float) -> RollingRestart:
         """Return the state with the node excluded from the rolling restart, or queued again if it was excluded."""
         turn = self.turns[id]
-        stage = Stage.LEFT_OUT
-        if turn.stage is Stage.LEFT_OUT:
-            stage = Stage.TO_GO if turn.node.is_up else Stage.AWAY
-        return replace(self, turns={**self.turns, id: Turn(turn.node, stage, now)}, is_over=False)
+        stage = RestartStage.LEFT_OUT
+        if turn.stage is RestartStage.LEFT_OUT:
+            stage = RestartStage.TO_GO if turn.node.is_up else RestartStage.AWAY
+        return replace(self, turns={**self.turns, id: NodeRestart(turn.node, stage, now)}, is_over=False)
 
-    def in_stages(self, *stages: Stage) -> tuple[Turn, ...]:
+    def in_stages(self, *stages: RestartStage) -> tuple[NodeRestart, ...]:
         """Return the progress of the nodes that are in any of these stages, in restart order."""
         return tuple(turn for turn in self.in_order if turn.stage in stages)
 
     @property
-    def in_order(self) -> tuple[Turn, ...]:
+    def in_order(self) -> tuple[NodeRestart, ...]:
         """Return the progress of all nodes in restart order: brokers, then controllers.
 
         The active controller comes last, so that leadership moves only once.
@@ -196,16 +208,16 @@ class Round:
         return tuple(sorted(self.turns.values(), key=lambda turn: _restart_order(turn.node)))
 
     @property
-    def waits_for(self) -> tuple[Turn, ...]:
+    def waits_for(self) -> tuple[NodeRestart, ...]:
         """Return the progress of the nodes that are down or still recovering."""
         return self.in_stages(*_IN_PROGRESS_STAGES)
 
     @property
-    def next(self) -> Turn | None:
+    def next(self) -> NodeRestart | None:
         """Return the first pending node that is safe to stop, or else the first pending node, or None if none
         is left.
         """
-        pending = self.in_stages(Stage.TO_GO)
+        pending = self.in_stages(RestartStage.TO_GO)
         candidates = [turn for turn in pending if not turn.node.is_active] or pending
         candidates = sorted(candidates, key=lambda turn: turn.node.id != self.asked_about)
         return next((turn for turn in candidates if turn.node.may_stop), next(iter(candidates), None))
@@ -216,30 +228,32 @@ class Round:
         Some of them may be down already, which is not a reason to wait.
         """
         others = (
-            turn for turn in self.waits_for if turn.stage is not Stage.AWAY or turn.node.id not in nodes
+            turn
+            for turn in self.waits_for
+            if turn.stage is not RestartStage.AWAY or turn.node.id not in nodes
         )
-        return self.advice in (Advice.TROUBLE, Advice.NOT_YET) or any(others)
+        return self.advice in (RestartAdvice.TROUBLE, RestartAdvice.NOT_YET) or any(others)
 
     @property
-    def advice(self) -> Advice:
+    def advice(self) -> RestartAdvice:
         """Return the step that the operator should take next."""
         if self.troubles:
-            return Advice.TROUBLE
+            return RestartAdvice.TROUBLE
         if self.waits_for:
-            return Advice.WAIT
+            return RestartAdvice.WAIT
         if self.next is None:
-            return Advice.DONE if self.turns else Advice.LOOKING
+            return RestartAdvice.DONE if self.turns else RestartAdvice.LOOKING
         may_stop = self.next.node.may_stop
         if may_stop is None:
-            return Advice.LOOKING
-        return Advice.STOP if may_stop else Advice.NOT_YET
+            return RestartAdvice.LOOKING
+        return RestartAdvice.STOP if may_stop else RestartAdvice.NOT_YET
 
 
-def _is_restarted_broker(turn: Turn) -> bool:
+def _is_restarted_broker(turn: NodeRestart) -> bool:
     """Return whether a node in progress is a broker that really went down, rather than one that only fell silent."""
     return not turn.node.is_controller and turn.before_silence is None
 
 
-def _restart_order(node: Node) -> tuple[bool, bool, int]:
+def _restart_order(node: RestartNodeState) -> tuple[bool, bool, int]:
     """Return the sort key that puts brokers first, then controllers, and the active controller last."""
     return node.is_active, node.is_controller, node.id

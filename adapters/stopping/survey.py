@@ -14,28 +14,28 @@ from typing import Final, TypeAlias
 
 from ktui.adapters.cluster.partitions import Column, joined_columns
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
-from ktui.adapters.stopping.losses import NO_REPLICA_LIST, Harm, Losses, Outcome
-from ktui.adapters.stopping.model import Reason, ReasonKind, Unseen
+from ktui.adapters.stopping.losses import NO_REPLICA_LIST, PartitionHarm, StopEffects, StopEffectsCache
+from ktui.adapters.stopping.model import MissingEvidence, ReasonKind, UnsafeReason
 from ktui.aliases import method_aliases
 
-_MOVING: Final = Harm(ReasonKind.MOVING)
+_MOVING: Final = PartitionHarm(ReasonKind.MOVING)
 _SEVERITY_ORDER: Final = {kind: rank for rank, kind in enumerate(ReasonKind)}
-Places: TypeAlias = Sequence[tuple[str, tuple[int, ...]]]
-"""Topic names with partition indexes, as in `Reason.by_topic`, except that a topic may occur more than once."""
+PartitionsByTopic: TypeAlias = Sequence[tuple[str, tuple[int, ...]]]
+"""Topic names with partition indexes, as in `UnsafeReason.by_topic`, except that a topic may occur more than once."""
 
 
 @method_aliases(look_at="scan")
-class Survey:
+class StopSurvey:
     """An accumulator of the harm that stopping each assessed broker would do to the cluster's partitions."""
 
     def __init__(self, stop_of: Mapping[int, frozenset[int]], answering: frozenset[int], margin: int) -> None:
-        """Create an empty survey. The arguments are passed on to `Losses`."""
+        """Create an empty survey. The arguments are passed on to `StopEffectsCache`."""
         self._stop_of: Final = stop_of
         self._answering: Final = answering
         self._margin: Final = margin
-        self._caches: Final[dict[tuple[int | None, bool], Losses]] = {}
-        self._counts: Final[Counter[Outcome]] = Counter()
-        self._harmed: Final[dict[Outcome, list[tuple[str, tuple[int, ...]]]]] = {}
+        self._caches: Final[dict[tuple[int | None, bool], StopEffectsCache]] = {}
+        self._counts: Final[Counter[StopEffects]] = Counter()
+        self._harmed: Final[dict[StopEffects, list[tuple[str, tuple[int, ...]]]]] = {}
         self._moving: Final[dict[int, list[tuple[str, tuple[int, ...]]]]] = {}
         """The partitions with a new replica that is not in sync yet, by the broker that receives it."""
         self.one_from_refusing: Final[Counter[int]] = Counter()
@@ -61,9 +61,9 @@ class Survey:
         """Return whether every scanned partition had a replica list."""
         return NO_REPLICA_LIST not in self._counts
 
-    def reasons(self) -> dict[int, list[tuple[Reason, bool]]]:
+    def reasons(self) -> dict[int, list[tuple[UnsafeReason, bool]]]:
         """Return the reasons against stopping each broker, each paired with whether it applies to every restart."""
-        grouped: dict[tuple[int, ReasonKind, bool], list[tuple[Harm, Places]]] = {}
+        grouped: dict[tuple[int, ReasonKind, bool], list[tuple[PartitionHarm, PartitionsByTopic]]] = {}
         for outcome, partitions in self._harmed.items():
             for broker, after in outcome.of:
                 if (harm := after.harm) is not None:
@@ -72,13 +72,13 @@ class Survey:
                     )
         for broker, partitions in self._moving.items():
             grouped[broker, ReasonKind.MOVING, False] = [(_MOVING, partitions)]
-        by_parts: dict[tuple[int, ...], Places] = {}
-        reasons: dict[int, list[tuple[Reason, bool]]] = {}
+        by_parts: dict[tuple[int, ...], PartitionsByTopic] = {}
+        reasons: dict[int, list[tuple[UnsafeReason, bool]]] = {}
         for (broker, kind, is_unavoidable), entries in grouped.items():
             harms, parts = zip(*entries, strict=True)
             key = tuple(map(id, parts))  # Often the same for all brokers in a small cluster.
             if key not in by_parts:
-                by_parts[key] = joined(parts)
+                by_parts[key] = merge_partitions(parts)
             reasons.setdefault(broker, []).append((_build_reason(kind, harms, by_parts[key]), is_unavoidable))
         return reasons
 
@@ -87,7 +87,9 @@ class Survey:
         cache_key = (settings.min_isr, settings.is_strict)
         cache = self._caches.get(cache_key)
         if cache is None:
-            cache = self._caches[cache_key] = Losses(self._stop_of, self._answering, self._margin, *cache_key)
+            cache = self._caches[cache_key] = StopEffectsCache(
+                self._stop_of, self._answering, self._margin, *cache_key
+            )
         tables = [topic.table for topic in topics]
         replicas, in_sync = (joined_columns(tables, column) for column in (Column.REPLICAS, Column.ISR))
         outcomes = list(map(cache.__getitem__, zip(replicas, in_sync, strict=True)))
@@ -104,29 +106,31 @@ class Survey:
                     self._record_reassignment(topic.name, index, outcomes[start + index])
             start = end
 
-    def _record_harmed(self, topic: str, outcomes: list[Outcome], harmful: set[Outcome]) -> None:
+    def _record_harmed(self, topic: str, outcomes: list[StopEffects], harmful: set[StopEffects]) -> None:
         """Record the partitions of a topic that a stop would harm."""
-        by_outcome: dict[Outcome, list[int]] = {}
+        by_outcome: dict[StopEffects, list[int]] = {}
         for index, outcome in enumerate(outcomes):
             by_outcome.setdefault(outcome, []).append(index)
         for outcome in harmful.intersection(by_outcome):
             self._harmed.setdefault(outcome, []).append((topic, tuple(by_outcome[outcome])))
 
-    def _record_reassignment(self, topic: str, index: int, outcome: Outcome) -> None:
+    def _record_reassignment(self, topic: str, index: int, outcome: StopEffects) -> None:
         """Record a reassigned partition for each assessed broker whose stop includes an out-of-sync replica of it."""
         for broker, after in outcome.of:
             if after.is_behind:
                 self._moving.setdefault(broker, []).append((topic, (index,)))
 
 
-def _build_reason(kind: ReasonKind, harms: Sequence[Harm], by_topic: Places) -> Reason:
+def _build_reason(
+    kind: ReasonKind, harms: Sequence[PartitionHarm], by_topic: PartitionsByTopic
+) -> UnsafeReason:
     """Combine the harms of one kind into a single reason that covers these partitions."""
     waits_for = _awaited_nodes([harm.waits_for for harm in harms])
-    unseen = Unseen.MINIMUM if kind is ReasonKind.UNKNOWN else None
-    return Reason(kind, _count_partitions(by_topic), by_topic, waits_for, unseen=unseen)
+    unseen = MissingEvidence.MINIMUM if kind is ReasonKind.UNKNOWN else None
+    return UnsafeReason(kind, _count_partitions(by_topic), by_topic, waits_for, unseen=unseen)
 
 
-def _count_partitions(partitions: Places) -> int:
+def _count_partitions(partitions: PartitionsByTopic) -> int:
     return sum(len(indexes) for _, indexes in partitions)
 
 
@@ -135,22 +139,22 @@ def _awaited_nodes(waits: Sequence[Collection[int]]) -> tuple[int, ...]:
     return tuple(sorted(set(chain.from_iterable(waits)))) if all(waits) else ()
 
 
-def merged(reasons: Iterable[Reason]) -> tuple[Reason, ...]:
+def merge_reasons(reasons: Iterable[UnsafeReason]) -> tuple[UnsafeReason, ...]:
     """Merge reasons of the same kind into one, and return them worst first."""
-    grouped: dict[tuple[ReasonKind, Unseen | None, bool], list[Reason]] = {}
-    for reason in worst_first(reasons):
+    grouped: dict[tuple[ReasonKind, MissingEvidence | None, bool], list[UnsafeReason]] = {}
+    for reason in sort_by_severity(reasons):
         grouped.setdefault((reason.kind, reason.unseen, reason.is_so_now), []).append(reason)
     return tuple(group[0] if len(group) == 1 else _combine_reasons(group) for group in grouped.values())
 
 
-def worst_first(reasons: Iterable[Reason]) -> tuple[Reason, ...]:
+def sort_by_severity(reasons: Iterable[UnsafeReason]) -> tuple[UnsafeReason, ...]:
     """Return the reasons sorted from most to least severe."""
     return tuple(sorted(reasons, key=lambda reason: _SEVERITY_ORDER[reason.kind]))
 
 
-def _combine_reasons(reasons: Sequence[Reason]) -> Reason:
+def _combine_reasons(reasons: Sequence[UnsafeReason]) -> UnsafeReason:
     """Combine reasons of the same kind, uniting their partitions and awaited nodes and taking the longest wait."""
-    by_topic = joined([reason.by_topic for reason in reasons])
+    by_topic = merge_partitions([reason.by_topic for reason in reasons])
     estimates = [reason.ready_in_s for reason in reasons if reason.ready_in_s is not None]
     return replace(
         reasons[0],
@@ -161,7 +165,7 @@ def _combine_reasons(reasons: Sequence[Reason]) -> Reason:
     )
 
 
-def joined(parts: Sequence[Places]) -> Places:
+def merge_partitions(parts: Sequence[PartitionsByTopic]) -> PartitionsByTopic:
     """Merge lists of partitions by topic into one, sorted by topic name and without duplicates."""
     topics: dict[str, list[tuple[int, ...]]] = {}
     for name, indexes in chain.from_iterable(parts):

@@ -6,44 +6,48 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Final
 
-from ktui.adapters.cluster.broker_shares import NOTHING
-from ktui.adapters.cluster.health import kinds_to_judge
+from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
+from ktui.adapters.cluster.health import select_partitions_to_classify
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, QuorumReplica
 from ktui.adapters.cluster.partitions import partition_at
-from ktui.adapters.cluster.problems.controllers import surely_gone
-from ktui.adapters.cluster.problems.quorum_lag import has_log
-from ktui.adapters.cluster.replica_sets import replicas_of
+from ktui.adapters.cluster.problems.controllers import confirmed_down_controllers
+from ktui.adapters.cluster.problems.quorum_lag import has_current_log
+from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.problems.model import Kind, Problem, Severity
-from ktui.adapters.stopping.model import Judgement, Unseen
-from ktui.adapters.stopping.round import Node
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity
+from ktui.adapters.stopping.model import MissingEvidence, StopAssessment
+from ktui.adapters.stopping.round import RestartNodeState
 
-SILENT_S: Final = 2.5
+CONTROLLER_TIMEOUT_S: Final = 2.5
 """The time without a fetch after which a controller counts as down. It normally fetches twice per second."""
-_PARTITION_PROBLEMS: Final = (Kind.PARTITIONS_OFFLINE, Kind.UNDER_MIN_ISR, Kind.UNDER_REPLICATED)
+_PARTITION_PROBLEMS: Final = (
+    ProblemKind.PARTITIONS_OFFLINE,
+    ProblemKind.UNDER_MIN_ISR,
+    ProblemKind.UNDER_REPLICATED,
+)
 
 
-def leaders_away(topics: TopicMap) -> Mapping[int, int]:
+def count_displaced_leaders(topics: TopicMap) -> Mapping[int, int]:
     """Count, by broker, the partitions for which it is the in-sync preferred replica but not the leader."""
     counts: Counter[int] = Counter()
     for chunk in topics.chunks:
         if not chunk.health.not_preferred_leader:
             continue
         tables = [topic.table for topic in chunk.topics if topic.health.not_preferred_leader]
-        _, kinds = kinds_to_judge(tables, is_strict=False)
+        _, kinds = select_partitions_to_classify(tables, is_strict=False)
         for (leader, replicas, isr), count in Counter(kinds).items():
-            preferred = next(iter(replicas_of(replicas)), leader)
-            if leader != preferred and preferred in replicas_of(isr):
+            preferred = next(iter(lookup_replicas(replicas)), leader)
+            if leader != preferred and preferred in lookup_replicas(isr):
                 counts[preferred] += count
     return counts
 
 
-def nodes_of(
-    snapshot: ClusterSnapshot, judgement: Judgement | None = None, away: Mapping[int, int] | None = None
-) -> Iterator[Node]:
+def node_statuses(
+    snapshot: ClusterSnapshot, judgement: StopAssessment | None = None, away: Mapping[int, int] | None = None
+) -> Iterator[RestartNodeState]:
     """Yield the current state of each broker and dedicated controller.
 
-    Without `judgement`, `may_stop` is unknown. `away` holds the result of `leaders_away`, if it was computed.
+    Without `judgement`, `may_stop` is unknown. `away` holds the result of `count_displaced_leaders`, if it was computed.
     """
     active = None if snapshot.controller is None else snapshot.controller.id
     if snapshot.quorum is not None:
@@ -55,9 +59,9 @@ def nodes_of(
         return None if verdict is None else verdict.may_stop
 
     for broker in snapshot.brokers:
-        share = snapshot.shares.get(broker.id, NOTHING)
+        share = snapshot.shares.get(broker.id, EMPTY_SHARE)
         is_up = broker.state is BrokerState.UP
-        yield Node(
+        yield RestartNodeState(
             broker.id,
             is_up and broker.id not in silent,
             may_stop(broker.id),
@@ -71,14 +75,14 @@ def nodes_of(
     brokers = {broker.id for broker in snapshot.brokers}
     for id, is_up in _controller_liveness(snapshot):
         if id not in brokers:
-            yield Node(id, is_up, may_stop(id), is_controller=True, is_active=id == active)
+            yield RestartNodeState(id, is_up, may_stop(id), is_controller=True, is_active=id == active)
 
 
-def _unresponsive_brokers(judgement: Judgement | None) -> Iterator[int]:
+def _unresponsive_brokers(judgement: StopAssessment | None) -> Iterator[int]:
     """Yield the brokers that the metadata lists as up but that did not respond to the stop check."""
     for verdict in () if judgement is None else judgement.verdicts:
         for reason in verdict.blocks:
-            if reason.unseen is Unseen.BROKERS:
+            if reason.unseen is MissingEvidence.BROKERS:
                 yield from reason.waits_for
 
 
@@ -91,7 +95,7 @@ def _controller_liveness(snapshot: ClusterSnapshot) -> Iterator[tuple[int, bool]
         for voter in snapshot.quorum.voters:
             yield voter.id, voter.id == snapshot.quorum.leader_id or _is_following(snapshot, voter)
         return
-    gone = surely_gone(snapshot.controllers)
+    gone = confirmed_down_controllers(snapshot.controllers)
     for controller in snapshot.controllers:
         if controller.id is not None and (controller.answers is not False or controller in gone):
             yield controller.id, controller.answers is not False
@@ -100,16 +104,16 @@ def _controller_liveness(snapshot: ClusterSnapshot) -> Iterator[tuple[int, bool]
 def _is_following(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:
     """Return whether a voter has recently caught up with the leader or, if that is unknown, is not known to lag."""
     age_s = voter.caught_up_age_s
-    return has_log(snapshot, voter) is not False if age_s is None else age_s <= SILENT_S
+    return has_current_log(snapshot, voter) is not False if age_s is None else age_s <= CONTROLLER_TIMEOUT_S
 
 
-def unexplained(
+def unexplained_problems(
     problems: Iterable[Problem], snapshot: ClusterSnapshot, restarting: Collection[int]
 ) -> Iterator[str]:
     """Yield the keys of critical and under-replication problems that the restarting nodes do not explain."""
     for problem in problems:
         about = problem.about
-        is_broken = problem.severity is Severity.RED or problem.kind is Kind.UNDER_REPLICATED
+        is_broken = problem.severity is Severity.RED or problem.kind is ProblemKind.UNDER_REPLICATED
         if not is_broken or about.broker in restarting or about.controller in restarting:
             continue
         if not _is_caused_by_restart(problem, snapshot, restarting):

@@ -8,16 +8,16 @@ from typing import TypeAlias
 
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import Broker, BrokerState
-from ktui.adapters.timeline.kinds import Kind
+from ktui.adapters.timeline.kinds import EventKind
 from ktui.aliases import method_aliases
 
-BrokerStep: TypeAlias = tuple[Kind, int, BrokerState, str | None]
+BrokerTransition: TypeAlias = tuple[EventKind, int, BrokerState, str | None]
 """The event kind, the broker ID, the broker's new state, and optional detail text."""
 
 
 @method_aliases(follow="update", knows="has_seen")
 @dataclass(slots=True)
-class BrokersTold:
+class BrokerChangeDetector:
     """A detector that compares each broker list with the previous one."""
 
     source: SourceName | None = None
@@ -26,7 +26,7 @@ class BrokersTold:
     """The latest epoch of every broker that has ever registered."""
     _seen: set[int] = field(default_factory=set)
 
-    def update(self, source: SourceName, brokers: Mapping[int, Broker]) -> list[BrokerStep]:
+    def update(self, source: SourceName, brokers: Mapping[int, Broker]) -> list[BrokerTransition]:
         """Store a new broker list and return the changes since the previous list. The first list yields none."""
         before, self._brokers = self._brokers, brokers
         self._seen.update(brokers)
@@ -49,34 +49,41 @@ class BrokersTold:
         """Return whether this ID belongs to a current or former broker."""
         return broker in self._seen
 
-    def _transitions(self, previous: Broker | None, current: Broker | None) -> Iterator[BrokerStep]:
+    def _transitions(self, previous: Broker | None, current: Broker | None) -> Iterator[BrokerTransition]:
         """Yield the event, if any, that leads from a broker's previous state to its current state."""
         if current is None or current.state is BrokerState.MISSING:
             if previous is not None and previous.state is not BrokerState.MISSING:
-                yield (Kind.BROKER_LEFT, previous.id, BrokerState.MISSING, None)
+                yield (EventKind.BROKER_LEFT, previous.id, BrokerState.MISSING, None)
             return
         known_epoch = self._epochs.get(current.id)
         was_present = previous is not None and previous.state is not BrokerState.MISSING
         if known_epoch is not None and current.epoch is not None and known_epoch != current.epoch:
-            yield (Kind.BROKER_RESTARTED, current.id, current.state, f"epoch {known_epoch} → {current.epoch}")
+            yield (
+                EventKind.BROKER_RESTARTED,
+                current.id,
+                current.state,
+                f"epoch {known_epoch} → {current.epoch}",
+            )
         elif previous is None or (not was_present and current.state is BrokerState.UP):
-            yield (Kind.BROKER_JOINED, current.id, current.state, None)
+            yield (EventKind.BROKER_JOINED, current.id, current.state, None)
         elif previous.state is not current.state:
             kind = {
-                BrokerState.UP: Kind.BROKER_UNFENCED,
-                BrokerState.FENCED: Kind.BROKER_FENCED,
-                BrokerState.SHUTTING_DOWN: Kind.BROKER_SHUTTING_DOWN,
+                BrokerState.UP: EventKind.BROKER_UNFENCED,
+                BrokerState.FENCED: EventKind.BROKER_FENCED,
+                BrokerState.SHUTTING_DOWN: EventKind.BROKER_SHUTTING_DOWN,
             }[current.state]
             yield (kind, current.id, current.state, None)
 
 
-def _liveness_changes(before: Mapping[int, Broker], brokers: Mapping[int, Broker]) -> Iterator[BrokerStep]:
+def _liveness_changes(
+    before: Mapping[int, Broker], brokers: Mapping[int, Broker]
+) -> Iterator[BrokerTransition]:
     """Yield the brokers that went down or came up, which is all that is comparable between two sources."""
     previously_up, currently_up = _up_broker_ids(before), _up_broker_ids(brokers)
     for broker in sorted(previously_up - currently_up):
-        yield (Kind.BROKER_LEFT, broker, BrokerState.MISSING, None)
+        yield (EventKind.BROKER_LEFT, broker, BrokerState.MISSING, None)
     for broker in sorted(currently_up - previously_up):
-        yield (Kind.BROKER_JOINED, broker, BrokerState.UP, None)
+        yield (EventKind.BROKER_JOINED, broker, BrokerState.UP, None)
 
 
 def _up_broker_ids(brokers: Mapping[int, Broker]) -> set[int]:

@@ -10,12 +10,19 @@ from functools import cached_property
 from typing import Final, TypeAlias
 
 from ktui.adapters.cluster.events import Stamp
-from ktui.adapters.cluster.replica_sets import replicas_of
-from ktui.adapters.timeline.entries import Cause, Entry, Value, moment_of
-from ktui.adapters.timeline.kinds import KINDS, NUMBER_OF, OF_ISR, OF_LEADERS, OF_MOVES, Kind
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.timeline.entries import EntryCause, EntryValue, TimelineEntry, event_time
+from ktui.adapters.timeline.kinds import (
+    ISR_KINDS,
+    KIND_NUMBERS,
+    KINDS,
+    LEADER_KINDS,
+    REASSIGNMENT_KINDS,
+    EventKind,
+)
 from ktui.aliases import method_aliases
 
-NOTHING: Final = -1
+ABSENT: Final = -1
 """The column value for a missing broker ID, count or epoch."""
 _ROW_BYTES: Final = 1 + 5 * 4
 _NAME_BYTES: Final = 8
@@ -24,7 +31,7 @@ _BLOCK_BYTES: Final = 900
 
 @method_aliases(names_topic="has_topic", rows_of="rows_for_topic")
 @dataclass(frozen=True, eq=False)
-class Changes:
+class ChangeBlock:
     """An immutable, columnar block of topic and partition changes that were seen together and share a cause."""
 
     stamp: Stamp
@@ -40,12 +47,12 @@ class Changes:
     """The leader epoch, or the replication factor of a topic."""
     seq: int | None = None
     """The sequence number of the first row. The other rows are numbered consecutively."""
-    cause: Cause | None = None
+    cause: EntryCause | None = None
 
     @property
     def at(self) -> float:
         """Return when the changes happened, or when they were seen if that is unknown."""
-        return moment_of(self.stamp)
+        return event_time(self.stamp)
 
     @property
     def size(self) -> int:
@@ -53,7 +60,7 @@ class Changes:
         return len(self.kind)
 
     @cached_property
-    def counts(self) -> Mapping[Kind, int]:
+    def counts(self) -> Mapping[EventKind, int]:
         """Return the number of rows of each event kind."""
         return {KINDS[number]: count for number, count in Counter(self.kind).items()}
 
@@ -62,12 +69,12 @@ class Changes:
         """Return the approximate memory use, in bytes."""
         return _BLOCK_BYTES + _ROW_BYTES * len(self.kind) + _NAME_BYTES * len(self.topics)
 
-    def entry(self, index: int) -> Entry:
+    def entry(self, index: int) -> TimelineEntry:
         """Build the timeline entry for one row."""
         kind = KINDS[self.kind[index]]
         before, after, extra = self.before[index], self.after[index], self.extra[index]
         partition = self.partition[index]
-        return Entry(
+        return TimelineEntry(
             kind,
             self.stamp,
             topic=self.topics[self.topic[index]],
@@ -93,9 +100,9 @@ class Changes:
     @cached_property
     def leaderless(self) -> frozenset[str]:
         """Return the topics in which a partition lost its leader."""
-        if Kind.LEADER_LOST not in self.counts:
+        if EventKind.LEADER_LOST not in self.counts:
             return frozenset()
-        lost = NUMBER_OF[Kind.LEADER_LOST]
+        lost = KIND_NUMBERS[EventKind.LEADER_LOST]
         rows = zip(self.kind, self.topic, strict=True)
         return frozenset(self.topics[topic] for kind, topic in rows if kind == lost)
 
@@ -105,12 +112,12 @@ class Changes:
         return frozenset(self.topics)
 
 
-Row: TypeAlias = tuple[int, int, int, int, int, int]
+ChangeRow: TypeAlias = tuple[int, int, int, int, int, int]
 """The kind number, topic name index, partition, and the before, after and extra values."""
 
 
 @method_aliases(packed="build")
-class ChangeRows:
+class ChangeBlockBuilder:
     """A builder that collects change rows and packs them into columns.
 
     Several builders may share and append to one list of topic names.
@@ -121,38 +128,38 @@ class ChangeRows:
         """The rows, flattened to avoid one object per row."""
         self._names = names
 
-    def add(self, kind: Kind, topic: str, partition: int, before: int, after: int, extra: int) -> None:
+    def add(self, kind: EventKind, topic: str, partition: int, before: int, after: int, extra: int) -> None:
         """Append a row for one change."""
         names = self._names
         if not names or names[-1] is not topic:
             names.append(topic)
-        self.values += (NUMBER_OF[kind], len(names) - 1, partition, before, after, extra)
+        self.values += (KIND_NUMBERS[kind], len(names) - 1, partition, before, after, extra)
 
-    def build(self, stamp: Stamp) -> Changes:
+    def build(self, stamp: Stamp) -> ChangeBlock:
         """Pack the collected rows into a columnar block."""
         values = array("i", self.values)
         kind, topic, partition, before, after, extra = (values[index::6] for index in range(6))
         numbers = {number: index for index, number in enumerate(dict.fromkeys(topic))}
         names = tuple(map(self._names.__getitem__, numbers))
         topic = array("i", map(numbers.__getitem__, topic))
-        return Changes(stamp, names, bytes(kind.tolist()), topic, partition, before, after, extra)
+        return ChangeBlock(stamp, names, bytes(kind.tolist()), topic, partition, before, after, extra)
 
 
-def _decode_value(kind: Kind, number: int) -> Value:
+def _decode_value(kind: EventKind, number: int) -> EntryValue:
     """Convert a before or after column value to replica IDs, a broker ID or a partition count, by event kind."""
-    if kind in OF_ISR or kind in OF_MOVES:
-        return None if number == NOTHING else replicas_of(number)
-    if kind in OF_LEADERS:
+    if kind in ISR_KINDS or kind in REASSIGNMENT_KINDS:
+        return None if number == ABSENT else lookup_replicas(number)
+    if kind in LEADER_KINDS:
         return number if number >= 0 else None
-    return number if number >= 0 and kind is Kind.PARTITIONS_ADDED else None
+    return number if number >= 0 and kind is EventKind.PARTITIONS_ADDED else None
 
 
-def _format_detail(kind: Kind, before: int, after: int, extra: int) -> str | None:
+def _format_detail(kind: EventKind, before: int, after: int, extra: int) -> str | None:
     """Return a row's detail text: the leader epoch, or a topic's partition count and replication factor."""
-    if kind in OF_LEADERS:
+    if kind in LEADER_KINDS:
         return f"epoch {extra}" if extra >= 0 else None
-    if kind in (Kind.TOPIC_CREATED, Kind.TOPIC_DELETED):
-        count = after if kind is Kind.TOPIC_CREATED else before
+    if kind in (EventKind.TOPIC_CREATED, EventKind.TOPIC_DELETED):
+        count = after if kind is EventKind.TOPIC_CREATED else before
         replication = f", RF {extra}" if extra > 0 else ""
         return f"{count:,} partition{'' if count == 1 else 's'}{replication}"
     return None

@@ -7,16 +7,16 @@ from dataclasses import dataclass, replace
 from typing import TypeAlias
 
 from ktui.adapters.cluster.model import Controller
-from ktui.adapters.timeline.kinds import Kind
+from ktui.adapters.timeline.kinds import EventKind
 from ktui.aliases import method_aliases
 
-ControllerStep: TypeAlias = tuple[Kind, int | None, int | None, str | None]
+ControllerTransition: TypeAlias = tuple[EventKind, int | None, int | None, str | None]
 """The event kind, the previous and new controller IDs, and optional detail text."""
 
 
 @method_aliases(doubt="allow_epoch_reset", follow="update")
 @dataclass(slots=True)
-class ControllerTold:
+class ControllerChangeDetector:
     """A detector that compares each reported controller with the previous one."""
 
     _controller: Controller | None = None
@@ -28,7 +28,7 @@ class ControllerTold:
         """Accept a lower epoch from the next controller, because the cluster was unreachable or has been replaced."""
         self._allows_epoch_reset = True
 
-    def update(self, controller: Controller | None, *, is_absent: bool) -> Iterator[ControllerStep]:
+    def update(self, controller: Controller | None, *, is_absent: bool) -> Iterator[ControllerTransition]:
         """Yield the controller and quorum events since the previous report. Reports with an outdated epoch are
         ignored.
 
@@ -39,7 +39,7 @@ class ControllerTold:
         if controller is None:
             if is_absent and previous is not None and previous.source == "quorum" and not self._is_lost:
                 self._is_lost = True
-                yield (Kind.QUORUM_LOST, previous.id, None, None)
+                yield (EventKind.QUORUM_LOST, previous.id, None, None)
             elif not is_absent:
                 self.allow_epoch_reset()
             return
@@ -51,14 +51,14 @@ class ControllerTold:
         self._controller = controller
         if previous is not None and _has_moved(previous, controller):
             yield (
-                Kind.CONTROLLER_MOVED,
+                EventKind.CONTROLLER_MOVED,
                 previous.id,
                 controller.id,
                 _format_epoch_change(previous, controller),
             )
         if self._is_lost:
             self._is_lost = False
-            yield (Kind.QUORUM_REGAINED, None, controller.id, _format_epoch(controller))
+            yield (EventKind.QUORUM_REGAINED, None, controller.id, _format_epoch(controller))
 
 
 def _has_older_epoch(controller: Controller, previous: Controller) -> bool:

@@ -8,42 +8,58 @@ from typing import Final, TypeAlias
 
 from ktui.adapters.cluster.elections import UncleanElection
 from ktui.adapters.cluster.events import SourceName, Stamp
-from ktui.adapters.cluster.partitions import Column, column, count, differing_rows, partition_at, rows_in
-from ktui.adapters.cluster.replica_sets import EMPTY
+from ktui.adapters.cluster.partitions import (
+    Column,
+    column,
+    count_partitions,
+    differing_rows,
+    partition_at,
+    unpack_changed_rows,
+)
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.cluster.topics_of_source import Pair
-from ktui.adapters.timeline.changes import NOTHING, ChangeRows, Changes, Row
-from ktui.adapters.timeline.elections import Elections
-from ktui.adapters.timeline.kinds import NUMBER_OF, Kind
-from ktui.adapters.timeline.moves import Moves
-from ktui.adapters.timeline.steps import NO_TIES, PossibleCauses, Step, is_outside, isr_steps, leader_steps
+from ktui.adapters.cluster.topics_of_source import TopicDiff
+from ktui.adapters.timeline.changes import ABSENT, ChangeBlock, ChangeBlockBuilder, ChangeRow
+from ktui.adapters.timeline.elections import ElectionTracker
+from ktui.adapters.timeline.kinds import KIND_NUMBERS, EventKind
+from ktui.adapters.timeline.moves import ReassignmentDetector
+from ktui.adapters.timeline.steps import (
+    NO_CAUSES,
+    PartitionTransition,
+    PossibleCauses,
+    is_outside_isr,
+    isr_transitions,
+    leader_transitions,
+)
 from ktui.aliases import method_aliases
 
-Sink: TypeAlias = tuple[Callable[[Row], None], int, int, int]
+RowSink: TypeAlias = tuple[Callable[[ChangeRow], None], int, int, int]
 """The destination of a change row: the function that appends it, the kind number, and the before and after values."""
 _UNCLEAN: Final = PossibleCauses(is_unclean=True)
 
 
-class _RowSinkCache(dict[tuple[int, int, bool], tuple[Sink, ...]]):
+class _RowSinkCache(dict[tuple[int, int, bool], tuple[RowSink, ...]]):
     """A cache of the rows to emit for each (before, after, is being reassigned) combination.
 
     A burst of changes has few distinct combinations, so each is classified only once.
     """
 
     def __init__(
-        self, steps: Callable[[int, int], Iterable[Step]], rows_for: Callable[[PossibleCauses], ChangeRows]
+        self,
+        steps: Callable[[int, int], Iterable[PartitionTransition]],
+        rows_for: Callable[[PossibleCauses], ChangeBlockBuilder],
     ):
         super().__init__()
         self._steps = steps
         self._rows_for = rows_for
 
-    def __missing__(self, key: tuple[int, int, bool]) -> tuple[Sink, ...]:
+    def __missing__(self, key: tuple[int, int, bool]) -> tuple[RowSink, ...]:
         """Classify a new combination of values, and cache the destinations of its rows."""
         before, after, is_moving = key
         sinks = self[key] = tuple(
             (
                 self._rows_for(causes.with_reassignment() if is_moving else causes).values.extend,
-                NUMBER_OF[kind],
+                KIND_NUMBERS[kind],
                 was,
                 now,
             )
@@ -53,29 +69,29 @@ class _RowSinkCache(dict[tuple[int, int, bool], tuple[Sink, ...]]):
 
 
 @method_aliases(packed="build", take="add_topic")
-class Differ:
+class TopicDiffer:
     """A collector of the topic and partition changes of one event, grouped by their possible causes."""
 
     def __init__(
         self,
         stamp: Stamp,
-        moves: Moves,
+        moves: ReassignmentDetector,
         unclean: Collection[tuple[str, int]] = (),
-        elections: Elections | None = None,
+        elections: ElectionTracker | None = None,
     ) -> None:
         """Start an empty diff. `unclean` lists the partitions whose election the source itself flags as unclean."""
         self._stamp = stamp
         self._moves = moves
-        self._elections = elections or Elections()
+        self._elections = elections or ElectionTracker()
         self._infers_unclean = stamp.source is not SourceName.METADATA_LOG
         """Whether unclean elections must be inferred. The metadata log flags them itself."""
         self._flagged: dict[str, list[int]] = {}
         for name, index in unclean:
             self._flagged.setdefault(name, []).append(index)
         self._names: list[str] = []
-        self._rows: dict[PossibleCauses, ChangeRows] = {}
-        self._leader_sinks = _RowSinkCache(leader_steps, self._builder_for)
-        self._isr_sinks = _RowSinkCache(isr_steps, self._builder_for)
+        self._rows: dict[PossibleCauses, ChangeBlockBuilder] = {}
+        self._leader_sinks = _RowSinkCache(leader_transitions, self._builder_for)
+        self._isr_sinks = _RowSinkCache(isr_transitions, self._builder_for)
         self.recreated: list[tuple[Topic, Topic]] = []
         self.fresh: list[str] = []
         """The names of topics that were created or recreated."""
@@ -86,14 +102,14 @@ class Differ:
         self.gone_moving: dict[str, int] = {}
         """For each deleted or recreated topic, the number of its partitions that were being reassigned."""
 
-    def add_topic(self, pair: Pair) -> None:
+    def add_topic(self, pair: TopicDiff) -> None:
         """Record the changes between the old and new state of one topic."""
         old, new, rows = pair
         if old is None and new is not None:
-            self._add_row(NO_TIES, Kind.TOPIC_CREATED, new, -1, NOTHING, new.partition_count)
+            self._add_row(NO_CAUSES, EventKind.TOPIC_CREATED, new, -1, ABSENT, new.partition_count)
             self.fresh.append(new.name)
         elif new is None and old is not None:
-            self._add_row(NO_TIES, Kind.TOPIC_DELETED, old, -1, old.partition_count, NOTHING)
+            self._add_row(NO_CAUSES, EventKind.TOPIC_DELETED, old, -1, old.partition_count, ABSENT)
             self._record_removal(old)
         elif old is not None and new is not None and old is not new:
             if old.id != new.id and old.id is not None and new.id is not None:
@@ -110,21 +126,21 @@ class Differ:
         if gone.moving:
             self.gone_moving[gone.name] = len(gone.moving)
 
-    def build(self) -> list[tuple[PossibleCauses, Changes]]:
+    def build(self) -> list[tuple[PossibleCauses, ChangeBlock]]:
         """Return the collected changes as one block for each set of possible causes."""
         return [(causes, rows.build(self._stamp)) for causes, rows in self._rows.items()]
 
     def _add_row(
-        self, causes: PossibleCauses, kind: Kind, topic: Topic, index: int, before: int, after: int
+        self, causes: PossibleCauses, kind: EventKind, topic: Topic, index: int, before: int, after: int
     ) -> None:
         """Add a change row for a topic or partition, with the replication factor as its extra value."""
         self._builder_for(causes).add(kind, topic.name, index, before, after, topic.replication_factor or 0)
 
-    def _builder_for(self, causes: PossibleCauses) -> ChangeRows:
+    def _builder_for(self, causes: PossibleCauses) -> ChangeBlockBuilder:
         """Return the row builder for a set of possible causes, creating it if necessary."""
         rows = self._rows.get(causes)
         if rows is None:
-            rows = self._rows[causes] = ChangeRows(self._names)
+            rows = self._rows[causes] = ChangeBlockBuilder(self._names)
         return rows
 
     def _compare_topic(self, old: Topic, new: Topic, rows: bytes | None) -> None:
@@ -146,19 +162,19 @@ class Differ:
         `rows` holds the changed rows if the source already knows them.
         """
         if rows is None:
-            old_count, new_count = count(old.table), count(new.table)
+            old_count, new_count = count_partitions(old.table), count_partitions(new.table)
             if new_count > old_count:
-                self._add_row(NO_TIES, Kind.PARTITIONS_ADDED, new, -1, old_count, new_count)
+                self._add_row(NO_CAUSES, EventKind.PARTITIONS_ADDED, new, -1, old_count, new_count)
             self._compare_replicas(old, new, min(old_count, new_count), moving)
             rows = differing_rows(old.table, new.table)
         name, names = new.name, self._names
         number = len(names)
         names.append(name)
         unclean = self._add_flagged(old, new) if name in self._flagged else set()
-        for index, leader, epoch, isr, leader_now, epoch_now, _, _ in rows_in(rows):
+        for index, leader, epoch, isr, leader_now, epoch_now, _, _ in unpack_changed_rows(rows):
             if leader != leader_now and epoch >= 0 and index not in unclean:
                 is_suspect = self._infers_unclean and (
-                    is_outside(leader_now, isr) or (isr == EMPTY and leader_now >= 0)
+                    is_outside_isr(leader_now, isr) or (isr == EMPTY_REPLICA_SET and leader_now >= 0)
                 )
                 if is_suspect and (verdict := self._elections.judge(old, new, index)):
                     self._add_unclean(verdict, old, new, index)
@@ -166,17 +182,17 @@ class Differ:
                     continue
                 for extend, kind, was, now in self._leader_sinks[leader, leader_now, index in moving]:
                     extend((kind, number, index, was, now, epoch_now))
-        for index, _, epoch, isr, _, _, isr_now, _ in rows_in(rows):
+        for index, _, epoch, isr, _, _, isr_now, _ in unpack_changed_rows(rows):
             if isr != isr_now and epoch >= 0:
-                if isr_now == EMPTY:
+                if isr_now == EMPTY_REPLICA_SET:
                     self._elections.isr_emptied(old, index)
-                elif isr == EMPTY:
+                elif isr == EMPTY_REPLICA_SET:
                     self._elections.isr_refilled(name, index)
                 if index in unclean:
                     self._add_isr_after_unclean(name, index, isr, isr_now)
                     continue
                 for extend, kind, was, now in self._isr_sinks[isr, isr_now, index in moving]:
-                    extend((kind, number, index, was, now, NOTHING))
+                    extend((kind, number, index, was, now, ABSENT))
 
     def _compare_replicas(self, old: Topic, new: Topic, shared: int, moving: Collection[int]) -> None:
         """Record replica list changes in the first `shared` partitions, which may indicate finished reassignments."""
@@ -194,12 +210,12 @@ class Differ:
 
     def _add_flagged(self, old: Topic, new: Topic) -> set[int]:
         """Add the elections that the source itself flags as unclean, and return their partitions."""
-        flagged = {index for index in self._flagged[new.name] if index < count(old.table)}
+        flagged = {index for index in self._flagged[new.name] if index < count_partitions(old.table)}
         for index in sorted(flagged):
-            self._add_unclean(Kind.UNCLEAN_ELECTION, old, new, index)
+            self._add_unclean(EventKind.UNCLEAN_ELECTION, old, new, index)
         return flagged
 
-    def _add_unclean(self, kind: Kind, old: Topic, new: Topic, index: int) -> None:
+    def _add_unclean(self, kind: EventKind, old: Topic, new: Topic, index: int) -> None:
         """Add the row of an unclean election, and remember the election if it may have lost records."""
         before, after = partition_at(old.table, index), partition_at(new.table, index)
         self._builder_for(_UNCLEAN).add(
@@ -209,11 +225,11 @@ class Differ:
         # unflushed records, which its followers then truncate. For an only replica, the election changes nothing.
         if before.replicas == (after.leader,):
             return
-        is_certain = kind is Kind.UNCLEAN_ELECTION
+        is_certain = kind is EventKind.UNCLEAN_ELECTION
         is_certain = is_certain and not self._elections.was_last_leader(old, index, after.leader)
         self.unclean.setdefault(new.name, {})[index] = UncleanElection(self._stamp.seen_at, is_certain)
 
     def _add_isr_after_unclean(self, name: str, index: int, before: int, after: int) -> None:
         """Add the ISR change rows that result from an unclean election."""
-        for kind, was, now, causes in isr_steps(before, after):
-            self._builder_for(replace(causes, is_unclean=True)).add(kind, name, index, was, now, NOTHING)
+        for kind, was, now, causes in isr_transitions(before, after):
+            self._builder_for(replace(causes, is_unclean=True)).add(kind, name, index, was, now, ABSENT)

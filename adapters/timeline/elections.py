@@ -19,7 +19,7 @@ from ktui.adapters.cluster.elections import (
 )
 from ktui.adapters.cluster.partitions import NO_LEADER, Partition, partition_at
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.timeline.kinds import Kind
+from ktui.adapters.timeline.kinds import EventKind
 
 
 class _LastOnlineState(NamedTuple):
@@ -33,7 +33,7 @@ class _LastOnlineState(NamedTuple):
         return offline.leader_epoch == self.partition.leader_epoch + 1
 
 
-class Elections:
+class ElectionTracker:
     """A tracker that classifies leader elections and remembers the unclean ones.
 
     Only the reducer's thread uses it. `unclean` is replaced, never mutated, because snapshots share it.
@@ -55,7 +55,7 @@ class Elections:
         if partitions is not None and partitions.pop(index, None) is not None and not partitions:
             del self._last_led[topic]
 
-    def judge(self, old: Topic, new: Topic, index: int) -> Kind | None:
+    def judge(self, old: Topic, new: Topic, index: int) -> EventKind | None:
         """Classify an election whose winner was not in the previous ISR. Returns None if it was probably clean."""
         before, after = partition_at(old.table, index), partition_at(new.table, index)
         clean, is_complete = self._clean_leaders(old.name, before)
@@ -64,13 +64,13 @@ class Elections:
         is_next_election = after.leader_epoch == before.leader_epoch + 1
         is_next_change = before.leader == NO_LEADER or 0 <= before.version == after.version - 1
         if is_complete and is_next_election and is_next_change:
-            return Kind.UNCLEAN_ELECTION
+            return EventKind.UNCLEAN_ELECTION
         # A small partition can be reassigned between two polls, which replaces its whole ISR without any loss.
         if before.leader != NO_LEADER and before.leader not in after.replicas:
             return None
         # An unclean election leaves only the new leader in the ISR.
         if new.settings.allows_unclean_election and clean.isdisjoint(after.isr):
-            return Kind.POSSIBLY_UNCLEAN_ELECTION
+            return EventKind.POSSIBLY_UNCLEAN_ELECTION
         return None
 
     def was_last_leader(self, old: Topic, index: int, broker: int) -> bool:

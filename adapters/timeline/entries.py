@@ -6,39 +6,39 @@ from collections.abc import Mapping
 from typing import Protocol, TypeAlias
 
 from ktui.adapters.cluster.events import SourceName, Stamp
-from ktui.adapters.timeline.kinds import Kind
+from ktui.adapters.timeline.kinds import EventKind
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-Value: TypeAlias = int | str | tuple[int, ...] | None
+EntryValue: TypeAlias = int | str | tuple[int, ...] | None
 """A broker ID, a list of broker IDs, a count or text. None means no broker, or unknown."""
 
 
 @frozen
-class Cause:
+class EntryCause:
     """A reference to the timeline entry that caused another entry."""
 
     seq: int
-    kind: Kind
+    kind: EventKind
     broker: int | None
 
 
 @method_aliases(names_topic="has_topic")
 @frozen
-class Entry:
+class TimelineEntry:
     """One change in a cluster. Times are in seconds since the epoch."""
 
-    kind: Kind
+    kind: EventKind
     stamp: Stamp
     broker: int | None = None
     topic: str | None = None
     partition: int | None = None
-    before: Value = None
-    after: Value = None
+    before: EntryValue = None
+    after: EntryValue = None
     detail: str | None = None
     seq: int | None = None
     """The consecutive number of the entry in reporting order, or None while it is held back."""
-    cause: Cause | None = None
+    cause: EntryCause | None = None
     connector: str | None = None
     tasks: tuple[int, ...] = ()
     """The affected connector tasks. Empty means the connector itself, or all of its failures."""
@@ -46,14 +46,14 @@ class Entry:
     @property
     def at(self) -> float:
         """Return when the change happened, or when it was seen if that is unknown."""
-        return moment_of(self.stamp)
+        return event_time(self.stamp)
 
     @property
     def is_observed(self) -> bool:
         """Return whether the change was inferred from two polls, so that intermediate changes are unknown."""
         return is_observed(self.stamp)
 
-    # The `Part` protocol
+    # The `EntryBatch` protocol
 
     @property
     def size(self) -> int:
@@ -61,7 +61,7 @@ class Entry:
         return 1
 
     @property
-    def counts(self) -> Mapping[Kind, int]:
+    def counts(self) -> Mapping[EventKind, int]:
         """Return the number of entries by kind, which is 1 for this entry's kind."""
         return {self.kind: 1}
 
@@ -70,7 +70,7 @@ class Entry:
         """Return the approximate memory use, in bytes."""
         return 400 + len(self.detail or "")
 
-    def entry(self, index: int) -> Entry:
+    def entry(self, index: int) -> TimelineEntry:
         """Return this entry for index 0. Raises IndexError for any other index."""
         if index:
             raise IndexError(index)
@@ -87,8 +87,8 @@ class Entry:
 
 
 @method_aliases(names_topic="has_topic")
-class Part(Protocol):
-    """One or more timeline entries that were seen together. `Entry` and `Changes` implement it."""
+class EntryBatch(Protocol):
+    """One or more timeline entries that were seen together. `TimelineEntry` and `ChangeBlock` implement it."""
 
     @property
     def stamp(self) -> Stamp:
@@ -99,7 +99,7 @@ class Part(Protocol):
         """Return the sequence number of the first entry, or None if it has not been reported yet."""
 
     @property
-    def cause(self) -> Cause | None:
+    def cause(self) -> EntryCause | None:
         """Return the cause of the entries, or None if it is unknown."""
 
     @property
@@ -111,7 +111,7 @@ class Part(Protocol):
         """Return the number of entries."""
 
     @property
-    def counts(self) -> Mapping[Kind, int]:
+    def counts(self) -> Mapping[EventKind, int]:
         """Return the number of entries of each kind."""
 
     @property
@@ -122,14 +122,14 @@ class Part(Protocol):
     def topics(self) -> tuple[str, ...]:
         """Return the names of the topics that the entries concern."""
 
-    def entry(self, index: int) -> Entry:
+    def entry(self, index: int) -> TimelineEntry:
         """Return the entry at an index."""
 
     def has_topic(self, name: str) -> bool:
         """Return whether any entry concerns this topic."""
 
 
-def moment_of(stamp: Stamp) -> float:
+def event_time(stamp: Stamp) -> float:
     """Return when an event happened, or when it was seen if that is unknown."""
     return stamp.seen_at if stamp.happened_at is None else stamp.happened_at
 

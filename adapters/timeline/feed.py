@@ -18,8 +18,8 @@ from ktui.adapters.cluster.events import (
     Stamp,
 )
 from ktui.adapters.cluster.model import ClusterSnapshot, Controller, Mode
-from ktui.adapters.cluster.reducer_observer import ReducerObserver, Steps
-from ktui.adapters.cluster.source_states import BEST_FIRST, SourcesHeld
+from ktui.adapters.cluster.reducer_observer import ReducerObserver, TopicChangesBySource
+from ktui.adapters.cluster.source_states import SOURCE_PRIORITY, SourceStateStore
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.timeline.timeline import Timeline
 
@@ -28,7 +28,7 @@ from ktui.adapters.timeline.timeline import Timeline
 class TimelineFeed(ReducerObserver):
     """A reducer observer that forwards changes to the timeline."""
 
-    held: SourcesHeld
+    held: SourceStateStore
     timeline: Timeline
     _stale: set[SourceName] = field(default_factory=set)
     _config_sources: set[SourceName] = field(default_factory=set)
@@ -61,7 +61,7 @@ class TimelineFeed(ReducerObserver):
     def topics(
         self,
         stamp: Stamp,
-        steps: Steps,
+        steps: TopicChangesBySource,
         *,
         is_fresh: bool = False,
         unclean: Sequence[tuple[str, int]] = (),
@@ -76,7 +76,9 @@ class TimelineFeed(ReducerObserver):
         now = self.held.views[owner].topics
         before, pairs = steps.get(owner, (now, ()))
         previous_owner = self.timeline.topics_source
-        is_better = previous_owner is not None and BEST_FIRST.index(owner) < BEST_FIRST.index(previous_owner)
+        is_better = previous_owner is not None and SOURCE_PRIORITY.index(owner) < SOURCE_PRIORITY.index(
+            previous_owner
+        )
         self.timeline.topics_changed(
             stamp, owner, before, now, pairs,
             may_take_over=is_better or owner is previous_owner or (is_fresh and stamp.source is owner),

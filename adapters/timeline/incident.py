@@ -5,21 +5,21 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import dataclass, field, replace
 
-from ktui.adapters.timeline.entries import Cause, Entry, Part
-from ktui.adapters.timeline.kinds import Kind
-from ktui.adapters.timeline.steps import NO_TIES, PossibleCauses
-from ktui.adapters.timeline.story import Story
+from ktui.adapters.timeline.entries import EntryBatch, EntryCause, TimelineEntry
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.timeline.steps import NO_CAUSES, PossibleCauses
+from ktui.adapters.timeline.story import EventGroup
 from ktui.aliases import method_aliases
 
 _INCIDENT_BYTES = 700
 
 
 @dataclass(slots=True, eq=False)
-class Held:
+class IncidentItem:
     """A batch of entries in an incident, with its possible causes and reporting deadline."""
 
-    part: Part
-    ties: PossibleCauses = NO_TIES
+    part: EntryBatch
+    ties: PossibleCauses = NO_CAUSES
     due: float | None = None
     """The time on the timeline's clock until which it is held back, or None once it has been reported."""
     is_return: bool = False
@@ -38,9 +38,9 @@ class Incident:
 
     id: int
     group: str
-    head: Held | None = None
-    held: list[Held] = field(default_factory=list)
-    counts: Counter[Kind] = field(default_factory=Counter)
+    head: IncidentItem | None = None
+    held: list[IncidentItem] = field(default_factory=list)
+    counts: Counter[EventKind] = field(default_factory=Counter)
     first_seen_at: float = 0.0
     last_seen_at: float = 0.0
     last_at: float = 0.0
@@ -51,15 +51,15 @@ class Incident:
     is_open: bool = False
     is_away: bool = False
     """Whether the incident's broker is still down."""
-    back: Held | None = None
+    back: IncidentItem | None = None
     healed_at: float | None = None
     moves_ended: int = 0
     """The number of reassignments that will never finish because their topic was deleted."""
     dropped: int = 0
-    frozen: Story | None = None
+    frozen: EventGroup | None = None
     """The cached immutable form of the incident, or None after a change."""
 
-    def add(self, held: Held) -> None:
+    def add(self, held: IncidentItem) -> None:
         """Add a batch of entries, and update the counts and times."""
         part = held.part
         if not self.held:
@@ -72,7 +72,7 @@ class Incident:
         self.last_seen_at = max(self.last_seen_at, part.stamp.seen_at)
         self.frozen = None
 
-    def remove(self, held: Held) -> None:
+    def remove(self, held: IncidentItem) -> None:
         """Remove a batch of entries that turned out to belong to another incident."""
         self.held.remove(held)
         self.counts.subtract(held.part.counts)
@@ -94,7 +94,7 @@ class Incident:
             self.frozen = None
         return count
 
-    def cause_for(self, held: Held) -> Cause | None:
+    def cause_for(self, held: IncidentItem) -> EntryCause | None:
         """Return the cause of a batch of entries, or None if it has none or the cause has not been reported yet."""
         if held is self.head or held is self.back or held.is_own:
             return None
@@ -103,7 +103,7 @@ class Incident:
             head = self.back
         return _as_cause(head.part) if head is not None else None
 
-    def to_event_group(self) -> Story:
+    def to_event_group(self) -> EventGroup:
         """Return the incident as an immutable event group, which is cached until the incident changes."""
         if self.frozen is None:
             head = self.head.part.entry(0) if self.head is not None else None
@@ -111,21 +111,21 @@ class Incident:
             parts = tuple(item.part for item in self.held)
             # Leaders drop a dead broker before its session expires, so an effect can be earlier than the cause.
             first = min(part.at for part in parts)
-            self.frozen = Story(
+            self.frozen = EventGroup(
                 self.id, head, parts, dict(self.counts), first, self.last_at,
                 self.is_open, self.healed_at, back, self.dropped,
             )  # fmt: skip
         return self.frozen
 
 
-def _as_cause(part: Part) -> Cause | None:
+def _as_cause(part: EntryBatch) -> EntryCause | None:
     """Return a cause that refers to a batch's first entry, or None if the batch has not been reported yet."""
     if part.seq is None:
         return None
-    entry: Entry = part.entry(0)
-    return Cause(part.seq, entry.kind, entry.broker)
+    entry: TimelineEntry = part.entry(0)
+    return EntryCause(part.seq, entry.kind, entry.broker)
 
 
-def told(part: Part, seq: int, cause: Cause | None) -> Part:
+def with_sequence(part: EntryBatch, seq: int, cause: EntryCause | None) -> EntryBatch:
     """Return a copy of a batch of entries with its sequence number and cause set."""
     return replace(part, seq=seq, cause=cause)  # type: ignore[type-var]

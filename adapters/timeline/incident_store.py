@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ktui.adapters.timeline.incident import Incident
-from ktui.adapters.timeline.story import Story, TimelineView
+from ktui.adapters.timeline.story import EventGroup, TimelineSnapshot
 from ktui.aliases import method_aliases
 
 
@@ -14,20 +14,20 @@ class IncidentStore:
     def __init__(self, limit_bytes: int) -> None:
         self._limit_bytes = limit_bytes
         self._incidents: dict[int, Incident] = {}
-        self._groups: dict[int, Story | None] = {}
+        self._groups: dict[int, EventGroup | None] = {}
         self._sizes: dict[int, tuple[int, int]] = {}
         self._stale: set[int] = set()
         self._bytes = 0
         self._entry_count = 0
         self._dropped = 0
         self._since: float | None = None
-        self._snapshot = TimelineView()
+        self._snapshot = TimelineSnapshot()
 
     def begin(self, at: float) -> None:
         """Set the time from which the timeline is complete, unless it is already set."""
         if self._since is None:
             self._since = at
-            self._snapshot = TimelineView(since=at)
+            self._snapshot = TimelineSnapshot(since=at)
 
     def contains(self, incident: Incident) -> bool:
         """Return whether an incident is still in the store."""
@@ -73,12 +73,12 @@ class IncidentStore:
             self._since = max(self._since or 0.0, incident.last_at)
             self.remove(incident)
 
-    def snapshot(self) -> TimelineView:
+    def snapshot(self) -> TimelineSnapshot:
         """Return the immutable timeline, rebuilding it only if an incident has changed."""
         if self._stale:
             for key in self._stale & self._incidents.keys():
                 self._groups[key] = self._incidents[key].to_event_group()
             self._stale.clear()
             groups = tuple(group for group in self._groups.values() if group is not None)
-            self._snapshot = TimelineView(groups, self._entry_count, self._dropped, self._since)
+            self._snapshot = TimelineSnapshot(groups, self._entry_count, self._dropped, self._since)
         return self._snapshot

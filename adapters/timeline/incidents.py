@@ -10,27 +10,27 @@ from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import BrokerState
-from ktui.adapters.timeline.changes import Changes
-from ktui.adapters.timeline.entries import Entry, Part
-from ktui.adapters.timeline.incident import Held, Incident, told
+from ktui.adapters.timeline.changes import ChangeBlock
+from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
+from ktui.adapters.timeline.incident import Incident, IncidentItem, with_sequence
 from ktui.adapters.timeline.incident_store import IncidentStore
-from ktui.adapters.timeline.kinds import AWAY, BACK, Kind
+from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
 from ktui.adapters.timeline.patience import HOLD_S, CauseWait
-from ktui.adapters.timeline.steps import NO_TIES, PossibleCauses
+from ktui.adapters.timeline.steps import NO_CAUSES, PossibleCauses
 from ktui.aliases import method_aliases
 
-ADOPT_S: Final = 10.0
+ATTRIBUTION_WINDOW_S: Final = 10.0
 """Leader and replica changes up to this long before a broker is seen to be down are attributed to that broker."""
 GRACE_S: Final = 5.0
 """The time after a broker's return during which effects of its absence may still arrive."""
 REBALANCE_S: Final = 330.0
 """Controllers elect preferred leaders every 300 seconds (leader.imbalance.check.interval.seconds)."""
-GAP_S: Final = 2.0
+MAX_GAP_S: Final = 2.0
 """The longest gap between changes without a known cause that still form one incident."""
-LONGEST_S: Final = 60.0
+MAX_DURATION_S: Final = 60.0
 """The maximum duration of an incident without a known cause."""
 
-EntryListener = Callable[[Part], None]
+EntryListener = Callable[[EntryBatch], None]
 MOVING: Final = PossibleCauses(is_moving=True)
 PARTITIONS: Final = "partitions"
 TOPICS: Final = "topics"
@@ -48,7 +48,7 @@ UNCLEAN_ELECTIONS: Final = "unclean elections"
     go_on="append_to_open",
     heal="close_healed",
 )
-class Incidents:
+class IncidentTracker:
     """A tracker that groups timeline entries into incidents by cause, and reports them to listeners in causal order.
 
     It is not thread-safe. `clock` measures how long entries are held back.
@@ -63,25 +63,25 @@ class Incidents:
         self._brokers: dict[int, Incident] = {}
         self._reassignments: dict[str, Incident] = {}
         self._latest_by_group: dict[str, Incident] = {}
-        self._waiting: list[tuple[Incident, Held]] = []
+        self._waiting: list[tuple[Incident, IncidentItem]] = []
         self._cause_wait = CauseWait()
 
     # -- reporting --------------------------------------------------------------------------------------
 
-    def _report(self, incident: Incident, item: Held) -> None:
+    def _report(self, incident: Incident, item: IncidentItem) -> None:
         """Assign sequence numbers and a cause to a batch of entries, and pass it to the listeners."""
         item.due = None
-        item.part = told(item.part, self._seq + 1, incident.cause_for(item))
+        item.part = with_sequence(item.part, self._seq + 1, incident.cause_for(item))
         self._seq += item.part.size
         incident.frozen = None
         self.store.put(incident)
         for listener in self.listeners:
             listener(item.part)
 
-    def _report_waiting(self, is_ready: Callable[[Incident, Held], bool]) -> None:
+    def _report_waiting(self, is_ready: Callable[[Incident, IncidentItem], bool]) -> None:
         """Report the held-back batches for which `is_ready` returns true."""
-        ready: list[tuple[Incident, Held]] = []
-        remaining: list[tuple[Incident, Held]] = []
+        ready: list[tuple[Incident, IncidentItem]] = []
+        remaining: list[tuple[Incident, IncidentItem]] = []
         for pair in self._waiting:
             (ready if is_ready(*pair) else remaining).append(pair)
         self._waiting = remaining
@@ -93,7 +93,7 @@ class Incidents:
         """Return the clock time at which the next held-back batch must be reported, or None if there is none."""
         return min(map(self._deadline, self._waiting), default=None)
 
-    def _deadline(self, waiting: tuple[Incident, Held]) -> float:
+    def _deadline(self, waiting: tuple[Incident, IncidentItem]) -> float:
         """Return the clock time at which a held-back batch must be reported."""
         item = waiting[1]
         return self._cause_wait.deadline(item.ties, item.due or 0.0)
@@ -107,7 +107,7 @@ class Incidents:
 
     # -- single entries ---------------------------------------------------------------------------------
 
-    def add(self, entry: Entry, group: str, *, joins_s: float = 0.0) -> Incident:
+    def add(self, entry: TimelineEntry, group: str, *, joins_s: float = 0.0) -> Incident:
         """Report an entry that has no cause, and return its incident.
 
         The entry joins the latest incident of its group if that changed within `joins_s` seconds.
@@ -121,24 +121,24 @@ class Incidents:
             or not self.store.contains(incident)
         ):
             incident = self._latest_by_group[group] = self._create_incident(group)
-        item = Held(entry)
+        item = IncidentItem(entry)
         self._add_item(incident, item)
         self._report(incident, item)
         return incident
 
-    def open(self, entry: Entry, group: str) -> None:
+    def open(self, entry: TimelineEntry, group: str) -> None:
         """Report an entry as the start of an incident that stays open until `close`."""
         incident = self.add(entry, group)
         incident.head, incident.is_open = incident.held[0], True
         incident.frozen = None
 
-    def close(self, entry: Entry, group: str) -> None:
+    def close(self, entry: TimelineEntry, group: str) -> None:
         """Report an entry as the end of the group's open incident, or as a separate incident if none is open."""
         incident = self._latest_by_group.pop(group, None)
         if incident is None or not incident.is_open or not self.store.contains(incident):
             self.add(entry, group)
             return
-        item = Held(entry, is_own=True)
+        item = IncidentItem(entry, is_own=True)
         self._add_item(incident, item)
         incident.is_open, incident.healed_at = False, entry.at
         self._report(incident, item)
@@ -148,21 +148,21 @@ class Incidents:
         incident = self._latest_by_group.get(group)
         return incident is not None and incident.is_open
 
-    def append_to_open(self, entry: Entry, group: str) -> None:
+    def append_to_open(self, entry: TimelineEntry, group: str) -> None:
         """Report an independent entry as part of the group's open incident."""
-        incident, item = self._latest_by_group[group], Held(entry, is_own=True)
+        incident, item = self._latest_by_group[group], IncidentItem(entry, is_own=True)
         self._add_item(incident, item)
         self._report(incident, item)
 
-    def add_with_causes(self, entry: Entry, ties: PossibleCauses, group: str, opened: str) -> None:
+    def add_with_causes(self, entry: TimelineEntry, ties: PossibleCauses, group: str, opened: str) -> None:
         """Add an entry to the open incident of the group `opened`, or to that of a broker that may have caused it.
 
         If neither exists, the entry starts an incident in `group`, and waits for a cause if `ties` lists any.
         """
-        item = Held(entry, ties, self._clock() + HOLD_S[entry.stamp.source])
+        item = IncidentItem(entry, ties, self._clock() + HOLD_S[entry.stamp.source])
         incident = self._latest_by_group.get(opened) if self.is_open(opened) else None
         incident = incident or self._find_departure_incident(ties, entry.stamp.seen_at)
-        must_wait = incident is None and ties != NO_TIES
+        must_wait = incident is None and ties != NO_CAUSES
         incident = incident or self._recent_or_new_incident(group, entry.stamp.seen_at, -1.0)
         self._add_item(incident, item)
         if must_wait:
@@ -172,7 +172,7 @@ class Incidents:
 
     # -- brokers ----------------------------------------------------------------------------------------
 
-    def add_broker_event(self, entry: Entry, state: BrokerState) -> None:
+    def add_broker_event(self, entry: TimelineEntry, state: BrokerState) -> None:
         """Record that a broker went down or came back, and attribute recent changes to it. `state` is its new state."""
         broker, at = entry.broker, entry.stamp.seen_at
         assert broker is not None
@@ -184,14 +184,16 @@ class Incidents:
             incident = self._brokers[broker] = self._create_incident(BROKER)
             incident.is_open = True
         incident.is_away = state is not BrokerState.UP
-        item = Held(entry)
+        item = IncidentItem(entry)
         self._add_item(incident, item)
         if incident.head is None:
             incident.head = item
-        elif entry.kind in BACK:
+        elif entry.kind in BROKER_UP_KINDS:
             incident.back = item
         self._report(incident, item)
-        self._attribute_to_broker(incident, broker, at, away=entry.kind in AWAY, back=entry.kind in BACK)
+        self._attribute_to_broker(
+            incident, broker, at, away=entry.kind in BROKER_DOWN_KINDS, back=entry.kind in BROKER_UP_KINDS
+        )
         self._report_waiting(lambda owner, _: owner is incident)
 
     def _attribute_to_broker(
@@ -214,7 +216,9 @@ class Incidents:
                 is_caused = is_caused or (
                     away and not item.ties.away and _restores_lost_leaders(incident, item.part)
                 )
-                is_recent = item.due is not None or _is_within(ADOPT_S, item.part.stamp.seen_at, at)
+                is_recent = item.due is not None or _is_within(
+                    ATTRIBUTION_WINDOW_S, item.part.stamp.seen_at, at
+                )
                 if is_caused and is_recent:
                     item.is_return = not away
                     unattributed.remove(item)
@@ -256,30 +260,30 @@ class Incidents:
 
     # -- partitions -------------------------------------------------------------------------------------
 
-    def add_changes(self, packed: Iterable[tuple[PossibleCauses, Changes]]) -> None:
+    def add_changes(self, packed: Iterable[tuple[PossibleCauses, ChangeBlock]]) -> None:
         """Assign the change blocks of one event to incidents, according to their possible causes."""
         for causes, changes in sorted(packed, key=lambda pair: pair[0] != MOVING):
             if causes.is_unclean:
                 self._add_unclean_elections(changes)
             elif causes == MOVING:
                 self._add_reassignment_changes(changes)
-            elif causes == NO_TIES:
+            elif causes == NO_CAUSES:
                 self._add_topic_changes(changes)
             else:
                 self._add_partition_changes(causes, changes)
 
-    def _add_unclean_elections(self, changes: Changes) -> None:
+    def _add_unclean_elections(self, changes: ChangeBlock) -> None:
         """File unclean elections, and the ISR changes that follow them, in an incident of their own."""
-        incident = self._recent_or_new_incident(UNCLEAN_ELECTIONS, changes.stamp.seen_at, GAP_S)
-        item = Held(changes, is_own=True)  # the head may be another partition's election
+        incident = self._recent_or_new_incident(UNCLEAN_ELECTIONS, changes.stamp.seen_at, MAX_GAP_S)
+        item = IncidentItem(changes, is_own=True)  # the head may be another partition's election
         incident.head = incident.head or item
         self._add_item(incident, item)
         self._report(incident, item)
 
-    def _add_partition_changes(self, causes: PossibleCauses, changes: Changes) -> None:
+    def _add_partition_changes(self, causes: PossibleCauses, changes: ChangeBlock) -> None:
         """Add leader and ISR changes to the incident that explains them, or hold them back until a cause appears."""
         at = changes.stamp.seen_at
-        item = Held(changes, causes, self._clock() + HOLD_S[changes.stamp.source])
+        item = IncidentItem(changes, causes, self._clock() + HOLD_S[changes.stamp.source])
         incident = self._find_departure_incident(causes, at) or (
             self._reassignments.get(changes.topics[0]) if causes.is_moving else None
         )
@@ -297,7 +301,7 @@ class Incidents:
             )
             incident = next(filter(self.store.contains, lost_by), None)
             must_wait = incident is None
-        incident = incident or self._recent_or_new_incident(PARTITIONS, at, GAP_S)
+        incident = incident or self._recent_or_new_incident(PARTITIONS, at, MAX_GAP_S)
         self._add_item(incident, item)
         if must_wait:
             self._cause_wait.extend(causes, changes.stamp.source, self._clock())
@@ -333,20 +337,20 @@ class Incidents:
                 return incident
         return None
 
-    def _add_topic_changes(self, changes: Changes) -> None:
+    def _add_topic_changes(self, changes: ChangeBlock) -> None:
         """Report created and deleted topics and added partitions, grouping changes that are close in time."""
-        incident = self._recent_or_new_incident(TOPICS, changes.stamp.seen_at, GAP_S / 2)
-        item = Held(changes)
+        incident = self._recent_or_new_incident(TOPICS, changes.stamp.seen_at, MAX_GAP_S / 2)
+        item = IncidentItem(changes)
         self._add_item(incident, item)
         self._report(incident, item)
 
-    def _add_reassignment_changes(self, changes: Changes) -> None:
+    def _add_reassignment_changes(self, changes: ChangeBlock) -> None:
         """Report started or finished reassignments, and close their incident when all have finished."""
-        begins = Kind.REASSIGNMENT_STARTED in changes.counts
+        begins = EventKind.REASSIGNMENT_STARTED in changes.counts
         incident = None if begins else self._reassignments.get(changes.topics[0])
         if incident is None:
-            incident = self._recent_or_new_incident(REASSIGNMENT, changes.stamp.seen_at, GAP_S)
-        item = Held(changes)
+            incident = self._recent_or_new_incident(REASSIGNMENT, changes.stamp.seen_at, MAX_GAP_S)
+        item = IncidentItem(changes)
         if begins:
             self._reassignments = {
                 name: other for name, other in self._reassignments.items() if other.is_open
@@ -378,7 +382,7 @@ class Incidents:
             incident is None
             or not self.store.contains(incident)
             or not _is_within(gap_s, incident.last_seen_at, at)
-            or not _is_within(LONGEST_S, incident.first_seen_at, at)
+            or not _is_within(MAX_DURATION_S, incident.first_seen_at, at)
         ):
             incident = self._latest_by_group[group] = self._create_incident(group)
         return incident
@@ -389,7 +393,7 @@ class Incidents:
         self._next_id += 1
         return incident
 
-    def _add_item(self, incident: Incident, item: Held) -> None:
+    def _add_item(self, incident: Incident, item: IncidentItem) -> None:
         """Add a batch of entries to an incident, and update the store."""
         incident.add(item)
         self.store.put(incident)
@@ -402,18 +406,18 @@ def _is_within(limit_s: float, then: float, now: float) -> bool:
 
 def _remaining_reassignments(incident: Incident) -> int:
     """Return the number of an incident's reassignments that are still in progress."""
-    ended = incident.counts[Kind.REASSIGNMENT_FINISHED] + incident.moves_ended
-    return incident.counts[Kind.REASSIGNMENT_STARTED] - ended
+    ended = incident.counts[EventKind.REASSIGNMENT_FINISHED] + incident.moves_ended
+    return incident.counts[EventKind.REASSIGNMENT_STARTED] - ended
 
 
-def _restores_lost_leaders(incident: Incident, batch: Part) -> bool:
+def _restores_lost_leaders(incident: Incident, batch: EntryBatch) -> bool:
     """Return whether a batch only elects leaders in topics that lost their leaders in this incident.
 
     ZooKeeper reports the loss and the election as separate steps.
     """
-    if not isinstance(batch, Changes) or set(batch.counts) != {Kind.LEADER_MOVED}:
+    if not isinstance(batch, ChangeBlock) or set(batch.counts) != {EventKind.LEADER_MOVED}:
         return False
-    if not incident.counts[Kind.LEADER_LOST]:
+    if not incident.counts[EventKind.LEADER_LOST]:
         return False
-    lost = [item.part.leaderless for item in incident.held if isinstance(item.part, Changes)]
+    lost = [item.part.leaderless for item in incident.held if isinstance(item.part, ChangeBlock)]
     return all(any(name in names for names in lost) for name in batch.topics)

@@ -6,7 +6,7 @@ from enum import StrEnum
 from typing import Final
 
 
-class Kind(StrEnum):
+class EventKind(StrEnum):
     """The kind of a timeline event. The values appear in the output of `ktui events --json`."""
 
     BROKER_JOINED = "broker-joined"
@@ -42,17 +42,21 @@ class Kind(StrEnum):
     """The new leader was not in the last ISR seen, but it may have rejoined between two polls."""
 
 
-KINDS: Final = tuple(Kind)
-NUMBER_OF: Final = {kind: number for number, kind in enumerate(KINDS)}
+KINDS: Final = tuple(EventKind)
+KIND_NUMBERS: Final = {kind: number for number, kind in enumerate(KINDS)}
 """The number that represents each kind in a column."""
 
-AWAY: Final = frozenset({Kind.BROKER_LEFT, Kind.BROKER_FENCED, Kind.BROKER_SHUTTING_DOWN})
+BROKER_DOWN_KINDS: Final = frozenset(
+    {EventKind.BROKER_LEFT, EventKind.BROKER_FENCED, EventKind.BROKER_SHUTTING_DOWN}
+)
 """The events in which a broker goes down, losing leadership and leaving ISRs."""
-BACK: Final = frozenset({Kind.BROKER_JOINED, Kind.BROKER_RESTARTED, Kind.BROKER_UNFENCED})
+BROKER_UP_KINDS: Final = frozenset(
+    {EventKind.BROKER_JOINED, EventKind.BROKER_RESTARTED, EventKind.BROKER_UNFENCED}
+)
 """The events in which a broker comes up, joining ISRs and gaining leadership."""
-UNCLEAN: Final = frozenset({Kind.UNCLEAN_ELECTION, Kind.POSSIBLY_UNCLEAN_ELECTION})
-OF_LEADERS: Final = frozenset({Kind.LEADER_MOVED, Kind.LEADER_LOST, *UNCLEAN})
-OF_ISR: Final = frozenset({Kind.ISR_SHRANK, Kind.ISR_EXPANDED})
-OF_MOVES: Final = frozenset({Kind.REASSIGNMENT_STARTED, Kind.REASSIGNMENT_FINISHED})
-OF_CONNECTORS: Final = frozenset({Kind.CONNECTOR_FAILED, Kind.CONNECTOR_RECOVERED})
-OF_TOPICS: Final = frozenset({Kind.TOPIC_CREATED, Kind.TOPIC_DELETED, Kind.PARTITIONS_ADDED})
+UNCLEAN: Final = frozenset({EventKind.UNCLEAN_ELECTION, EventKind.POSSIBLY_UNCLEAN_ELECTION})
+LEADER_KINDS: Final = frozenset({EventKind.LEADER_MOVED, EventKind.LEADER_LOST, *UNCLEAN})
+ISR_KINDS: Final = frozenset({EventKind.ISR_SHRANK, EventKind.ISR_EXPANDED})
+REASSIGNMENT_KINDS: Final = frozenset({EventKind.REASSIGNMENT_STARTED, EventKind.REASSIGNMENT_FINISHED})
+CONNECTOR_KINDS: Final = frozenset({EventKind.CONNECTOR_FAILED, EventKind.CONNECTOR_RECOVERED})
+TOPIC_KINDS: Final = frozenset({EventKind.TOPIC_CREATED, EventKind.TOPIC_DELETED, EventKind.PARTITIONS_ADDED})

@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Final, TypeAlias
 
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
-from ktui.adapters.cluster.replica_sets import number_of, replicas_of
-from ktui.adapters.timeline.kinds import Kind
+from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas
+from ktui.adapters.timeline.kinds import EventKind
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -28,44 +28,44 @@ class PossibleCauses:
         return PossibleCauses(self.away, self.back, is_moving=True)
 
 
-NO_TIES: Final = PossibleCauses()
-Step: TypeAlias = tuple[Kind, int, int, PossibleCauses]
+NO_CAUSES: Final = PossibleCauses()
+PartitionTransition: TypeAlias = tuple[EventKind, int, int, PossibleCauses]
 """The event kind, the old value, the new value, and the possible causes."""
 
 
-def leader_steps(before: int, after: int) -> tuple[Step, ...]:
+def leader_transitions(before: int, after: int) -> tuple[PartitionTransition, ...]:
     """Return the event for a leader change, or nothing if the leader is unchanged or either leader is unknown."""
     if before == after or NOT_LOADED in (before, after):
         return ()
     if after == NO_LEADER:
-        return ((Kind.LEADER_LOST, before, after, PossibleCauses(away=(before,))),)
+        return ((EventKind.LEADER_LOST, before, after, PossibleCauses(away=(before,))),)
     if before == NO_LEADER:
-        return ((Kind.LEADER_MOVED, before, after, PossibleCauses(back=(after,))),)
-    return ((Kind.LEADER_MOVED, before, after, PossibleCauses((before,), (after,))),)
+        return ((EventKind.LEADER_MOVED, before, after, PossibleCauses(back=(after,))),)
+    return ((EventKind.LEADER_MOVED, before, after, PossibleCauses((before,), (after,))),)
 
 
-def isr_steps(before: int, after: int) -> tuple[Step, ...]:
+def isr_transitions(before: int, after: int) -> tuple[PartitionTransition, ...]:
     """Return the shrink and expand events between two ISRs, which are given as replica set numbers.
 
     The shrink comes first. The order of the replicas is ignored.
     """
-    old_isr, new_isr = replicas_of(before), replicas_of(after)
+    old_isr, new_isr = lookup_replicas(before), lookup_replicas(after)
     left = tuple(sorted(set(old_isr) - set(new_isr)))
     joined = tuple(sorted(set(new_isr) - set(old_isr)))
     if not left and not joined:
         return ()
     if not joined:
-        return ((Kind.ISR_SHRANK, before, after, PossibleCauses(away=left)),)
+        return ((EventKind.ISR_SHRANK, before, after, PossibleCauses(away=left)),)
     if not left:
-        return ((Kind.ISR_EXPANDED, before, after, PossibleCauses(back=joined)),)
-    between = number_of(broker for broker in old_isr if broker in new_isr)
+        return ((EventKind.ISR_EXPANDED, before, after, PossibleCauses(back=joined)),)
+    between = intern_replicas(broker for broker in old_isr if broker in new_isr)
     return (
-        (Kind.ISR_SHRANK, before, between, PossibleCauses(away=left)),
-        (Kind.ISR_EXPANDED, between, after, PossibleCauses(back=joined)),
+        (EventKind.ISR_SHRANK, before, between, PossibleCauses(away=left)),
+        (EventKind.ISR_EXPANDED, between, after, PossibleCauses(back=joined)),
     )
 
 
-def is_outside(leader: int, isr: int) -> bool:
+def is_outside_isr(leader: int, isr: int) -> bool:
     """Return whether the ISR is known and the leader is not in it."""
-    members = replicas_of(isr)
+    members = lookup_replicas(isr)
     return leader >= 0 and bool(members) and leader not in members

@@ -8,25 +8,25 @@ from dataclasses import dataclass
 from functools import cached_property
 from itertools import accumulate
 
-from ktui.adapters.timeline.entries import Entry, Part, is_observed
-from ktui.adapters.timeline.kinds import Kind
+from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry, is_observed
+from ktui.adapters.timeline.kinds import EventKind
 from ktui.aliases import method_aliases
 
 
 @method_aliases(names_topic="has_topic")
 @dataclass(frozen=True, eq=False)
-class Story:
+class EventGroup:
     """An immutable group of timeline entries: one cause and the changes that followed from it.
 
     The same object is reused until the group changes. Times are in seconds since the epoch.
     """
 
     id: int
-    head: Entry | None
+    head: TimelineEntry | None
     """The cause, or None if it is unknown."""
-    parts: tuple[Part, ...]
+    parts: tuple[EntryBatch, ...]
     """The batches of entries: the cause first, then its effects in the order in which they were seen."""
-    counts: Mapping[Kind, int]
+    counts: Mapping[EventKind, int]
     """The number of entries of each kind, including dropped entries."""
     started_at: float
     last_at: float
@@ -34,7 +34,7 @@ class Story:
     is_open: bool = False
     """Whether more entries are expected, because the broker is not back in sync or the reassignment is in progress."""
     healed_at: float | None = None
-    back: Entry | None = None
+    back: TimelineEntry | None = None
     """The latest return of the group's broker."""
     dropped: int = 0
     """The number of entries that were dropped to save memory, and appear only in `counts`."""
@@ -49,7 +49,7 @@ class Story:
         """Return the running total of entries after each batch."""
         return tuple(accumulate(part.size for part in self.parts))
 
-    def entry(self, index: int) -> Entry:
+    def entry(self, index: int) -> TimelineEntry:
         """Return the entry at an index across all batches. Raises IndexError if the index is out of range."""
         position = bisect_right(self._cumulative_sizes, index)
         return self.parts[position].entry(index - (self._cumulative_sizes[position - 1] if position else 0))
@@ -70,10 +70,10 @@ class Story:
 
 
 @dataclass(frozen=True, eq=False)
-class TimelineView:
+class TimelineSnapshot:
     """An immutable snapshot of the retained event groups, which is replaced whenever a group changes."""
 
-    stories: tuple[Story, ...] = ()
+    stories: tuple[EventGroup, ...] = ()
     """The event groups, oldest first."""
     kept: int = 0
     """The number of retained entries."""
@@ -82,8 +82,8 @@ class TimelineView:
     since: float | None = None
     """The time from which the timeline is complete, or None before the first load."""
 
-    def __iter__(self) -> Iterator[Story]:
+    def __iter__(self) -> Iterator[EventGroup]:
         return iter(self.stories)
 
 
-EMPTY_TIMELINE = TimelineView()
+EMPTY_TIMELINE = TimelineSnapshot()

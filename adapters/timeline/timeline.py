@@ -12,21 +12,21 @@ from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.cluster.model import Broker, Controller
 from ktui.adapters.cluster.topics import TopicMap, TopicSettings
-from ktui.adapters.cluster.topics_of_source import Pair
+from ktui.adapters.cluster.topics_of_source import TopicDiff
 from ktui.adapters.common.yield_to_screen import ScreenPriority
 from ktui.adapters.connectors.model import Connector
-from ktui.adapters.timeline.broker_steps import BrokersTold
-from ktui.adapters.timeline.changes import ChangeRows
-from ktui.adapters.timeline.connector_steps import ConnectorStories
-from ktui.adapters.timeline.controller_steps import ControllerTold
-from ktui.adapters.timeline.differ import Differ
-from ktui.adapters.timeline.elections import Elections
-from ktui.adapters.timeline.entries import Entry
-from ktui.adapters.timeline.incidents import CONTROLLER, EntryListener, Incidents
-from ktui.adapters.timeline.kinds import Kind
-from ktui.adapters.timeline.moves import Moves, MoveStep
-from ktui.adapters.timeline.steps import NO_TIES, PossibleCauses
-from ktui.adapters.timeline.story import TimelineView
+from ktui.adapters.timeline.broker_steps import BrokerChangeDetector
+from ktui.adapters.timeline.changes import ChangeBlockBuilder
+from ktui.adapters.timeline.connector_steps import ConnectorIncidentTracker
+from ktui.adapters.timeline.controller_steps import ControllerChangeDetector
+from ktui.adapters.timeline.differ import TopicDiffer
+from ktui.adapters.timeline.elections import ElectionTracker
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.incidents import CONTROLLER, EntryListener, IncidentTracker
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.timeline.moves import ReassignmentDetector, ReassignmentTransition
+from ktui.adapters.timeline.steps import NO_CAUSES, PossibleCauses
+from ktui.adapters.timeline.story import TimelineSnapshot
 from ktui.aliases import method_aliases
 
 LIMIT_BYTES: Final = 32 * 1024 * 1024
@@ -52,18 +52,18 @@ class Timeline:
         self._screen = screen or ScreenPriority()
         self._clock = clock
         self._limit_bytes = limit_bytes
-        self._incidents = Incidents(clock, limit_bytes)
-        self._topics = TopicsTold()
-        self._brokers = BrokersTold()
-        self._controller = ControllerTold()
-        self._connectors = ConnectorStories()
-        self._reassignments = Moves()
-        self.elections = Elections()
+        self._incidents = IncidentTracker(clock, limit_bytes)
+        self._topics = TopicChangeDetector()
+        self._brokers = BrokerChangeDetector()
+        self._controller = ControllerChangeDetector()
+        self._connectors = ConnectorIncidentTracker()
+        self._reassignments = ReassignmentDetector()
+        self.elections = ElectionTracker()
         self._lists_reassignments = False
         self._levels: dict[str, int] = {}
         self._new_topics: set[str] = set()
         """Newly created topics, whose first configuration is not a change."""
-        self.view = TimelineView()
+        self.view = TimelineSnapshot()
 
     def listen(self, listener: EntryListener) -> None:
         """Register a listener for each batch of reported entries. A cause is always reported before its effects."""
@@ -71,7 +71,10 @@ class Timeline:
 
     def clear(self, since: float) -> None:
         """Discard all events, and restart the timeline at `since` with the current state as the baseline."""
-        listeners, self._incidents = self._incidents.listeners, Incidents(self._clock, self._limit_bytes)
+        listeners, self._incidents = (
+            self._incidents.listeners,
+            IncidentTracker(self._clock, self._limit_bytes),
+        )
         self._incidents.listeners = listeners
         if self.is_watching:
             self._incidents.store.begin(since)
@@ -100,7 +103,7 @@ class Timeline:
         owner: SourceName,
         before: TopicMap,
         after: TopicMap,
-        pairs: Sequence[Pair],
+        pairs: Sequence[TopicDiff],
         *,
         may_take_over: bool,
         unclean: Collection[tuple[str, int]] = (),
@@ -113,7 +116,7 @@ class Timeline:
         if not pairs:
             return
         self._reassignments.is_noting = owner is SourceName.POLL and self._lists_reassignments
-        differ = Differ(stamp, self._reassignments, unclean, self.elections)
+        differ = TopicDiffer(stamp, self._reassignments, unclean, self.elections)
         for pair in self._screen.iterate(pairs):
             differ.add_topic(pair)
         self.elections.drop_topics(differ.gone)
@@ -122,7 +125,8 @@ class Timeline:
         for old, new in differ.recreated:
             ids = (_format_topic_id(old.id), _format_topic_id(new.id))
             self._incidents.add(
-                Entry(Kind.TOPIC_RECREATED, stamp, topic=new.name, before=ids[0], after=ids[1]), "recreated"
+                TimelineEntry(EventKind.TOPIC_RECREATED, stamp, topic=new.name, before=ids[0], after=ids[1]),
+                "recreated",
             )
         self._incidents.add_changes(differ.build())
         self._incidents.end_reassignments(differ.gone_moving)
@@ -146,7 +150,7 @@ class Timeline:
         if not is_fresh and (previous_owner is None or owner is SourceName.POLL):
             return
         for kind, broker, state, detail in self._brokers.update(owner, {b.id: b for b in brokers}):
-            self._incidents.add_broker_event(Entry(kind, stamp, broker=broker, detail=detail), state)
+            self._incidents.add_broker_event(TimelineEntry(kind, stamp, broker=broker, detail=detail), state)
 
     def brokers_forgotten(self, brokers: Iterable[int]) -> None:
         """Close the incidents of brokers that no longer belong to the cluster."""
@@ -155,20 +159,20 @@ class Timeline:
     def cluster_replaced(self, stamp: Stamp) -> None:
         """Record a gap because a different cluster is responding, and discard the previous epochs and elections."""
         self._controller.allow_epoch_reset()
-        self.elections = Elections()
+        self.elections = ElectionTracker()
         self.gap(stamp, "a different cluster is now responding at this address")
 
     def controller_changed(self, stamp: Stamp, controller: Controller | None, *, is_absent: bool) -> None:
         """Record a controller move, or the loss or recovery of the quorum, as reported by the best source."""
         for kind, before, after, detail in self._controller.update(controller, is_absent=is_absent):
-            entry = Entry(kind, stamp, before=before, after=after, detail=detail)
-            if kind is Kind.QUORUM_LOST:
+            entry = TimelineEntry(kind, stamp, before=before, after=after, detail=detail)
+            if kind is EventKind.QUORUM_LOST:
                 self._incidents.open(entry, QUORUM)
-            elif kind is Kind.QUORUM_REGAINED:
+            elif kind is EventKind.QUORUM_REGAINED:
                 self._incidents.close(entry, QUORUM)
             else:
                 is_broker = before is not None and self._brokers.has_seen(before)
-                causes = PossibleCauses(away=(before,)) if is_broker and before is not None else NO_TIES
+                causes = PossibleCauses(away=(before,)) if is_broker and before is not None else NO_CAUSES
                 self._incidents.add_with_causes(entry, causes, CONTROLLER, opened=QUORUM)
 
     def config_changed(
@@ -182,8 +186,8 @@ class Timeline:
             "" if topic is not None or broker is not None else f" of {resource_type} {name or '(default)'}"
         )
         for setting, value in after.items():
-            entry = Entry(
-                Kind.CONFIG_CHANGED, stamp, broker=broker, topic=topic,
+            entry = TimelineEntry(
+                EventKind.CONFIG_CHANGED, stamp, broker=broker, topic=topic,
                 before=before.get(setting), after=value, detail=f"{setting}{suffix}",
             )  # fmt: skip
             self._incidents.add(entry, "config", joins_s=BURST_S)
@@ -207,21 +211,27 @@ class Timeline:
     def acls_changed(self, stamp: Stamp, added: Iterable[str], removed: Iterable[str]) -> None:
         """Record one entry for each removed and each added ACL."""
         for acl in removed:
-            self._incidents.add(Entry(Kind.ACL_CHANGED, stamp, before=acl), "acl", joins_s=BURST_S)
+            self._incidents.add(
+                TimelineEntry(EventKind.ACL_CHANGED, stamp, before=acl), "acl", joins_s=BURST_S
+            )
         for acl in added:
-            self._incidents.add(Entry(Kind.ACL_CHANGED, stamp, after=acl), "acl", joins_s=BURST_S)
+            self._incidents.add(
+                TimelineEntry(EventKind.ACL_CHANGED, stamp, after=acl), "acl", joins_s=BURST_S
+            )
 
     def features_changed(self, stamp: Stamp, levels: Mapping[str, int]) -> None:
         """Record the new level of each feature, with its previous level if known."""
         for name, level in levels.items():
             before = self._levels.get(name)
             self._levels[name] = level
-            entry = Entry(Kind.FEATURE_CHANGED, stamp, before=before, after=level, detail=name)
+            entry = TimelineEntry(EventKind.FEATURE_CHANGED, stamp, before=before, after=level, detail=name)
             self._incidents.add(entry, "feature", joins_s=BURST_S)
 
     def metadata_version_changed(self, stamp: Stamp, before: str, after: str) -> None:
         """Record a change of metadata.version as a feature change."""
-        entry = Entry(Kind.FEATURE_CHANGED, stamp, before=before, after=after, detail="metadata.version")
+        entry = TimelineEntry(
+            EventKind.FEATURE_CHANGED, stamp, before=before, after=after, detail="metadata.version"
+        )
         self._incidents.add(entry, "feature", joins_s=BURST_S)
 
     def connectors_changed(self, stamp: Stamp, connectors: Iterable[Connector]) -> None:
@@ -232,13 +242,17 @@ class Timeline:
         """Record that a source has become stale, or that it has resumed if `reason` is None."""
         group = f"source {stamp.source}"
         if reason is None:
-            self._incidents.close(Entry(Kind.SOURCE_RESUMED, stamp, detail=str(stamp.source)), group)
+            self._incidents.close(
+                TimelineEntry(EventKind.SOURCE_RESUMED, stamp, detail=str(stamp.source)), group
+            )
         else:
-            self._incidents.open(Entry(Kind.SOURCE_STALE, stamp, detail=f"{stamp.source}: {reason}"), group)
+            self._incidents.open(
+                TimelineEntry(EventKind.SOURCE_STALE, stamp, detail=f"{stamp.source}: {reason}"), group
+            )
 
     def gap(self, stamp: Stamp, reason: str) -> None:
         """Record that events may have been missed, and why."""
-        self._incidents.add(Entry(Kind.GAP, stamp, detail=reason), "gap")
+        self._incidents.add(TimelineEntry(EventKind.GAP, stamp, detail=reason), "gap")
 
     def settle(self, shares: Mapping[int, BrokerShare]) -> None:
         """Close healed incidents, report the entries that are due, and publish a new `view`.
@@ -250,9 +264,9 @@ class Timeline:
         self.view = self._incidents.store.snapshot()
 
 
-def _reassignment_rows(steps: Iterable[MoveStep]) -> ChangeRows:
+def _reassignment_rows(steps: Iterable[ReassignmentTransition]) -> ChangeBlockBuilder:
     """Return a block builder with one row for each started or finished reassignment."""
-    rows = ChangeRows([])
+    rows = ChangeBlockBuilder([])
     for step in steps:
         rows.add(step.kind, step.topic, step.index, step.before, step.after, 0)
     return rows
@@ -276,7 +290,7 @@ def _format_topic_id(topic_id: bytes | None) -> str | None:
 
 @method_aliases(follow="update")
 @dataclass(slots=True)
-class TopicsTold:
+class TopicChangeDetector:
     """A detector of topic changes that handles a change of the source that owns topics.
 
     While one source owns the topics, its changes are passed through. When another source takes over, the two
@@ -292,10 +306,10 @@ class TopicsTold:
         owner: SourceName,
         before: TopicMap,
         after: TopicMap,
-        pairs: Sequence[Pair],
+        pairs: Sequence[TopicDiff],
         *,
         may_take_over: bool,
-    ) -> Sequence[Pair]:
+    ) -> Sequence[TopicDiff]:
         """Return the changed topics, given the owner's topics `before` and `after` an event and its changed `pairs`.
 
         `may_take_over` means that a new owner is known to be up to date.
@@ -312,12 +326,12 @@ class TopicsTold:
         return list(_diff_topics(previous, after))
 
 
-def _diff_topics(previous: TopicMap, topics: TopicMap) -> Iterator[Pair]:
+def _diff_topics(previous: TopicMap, topics: TopicMap) -> Iterator[TopicDiff]:
     """Yield an (old, new) pair for each topic that was added, replaced or removed between two topic maps."""
     remaining = {topic.name: topic for topic in previous}
     for topic in topics:
         old = remaining.pop(topic.name, None)
         if old is not topic:
-            yield Pair(old, topic)
+            yield TopicDiff(old, topic)
     for old in remaining.values():
-        yield Pair(old, None)
+        yield TopicDiff(old, None)

@@ -10,34 +10,34 @@ from operator import attrgetter
 from typing import Final, NamedTuple, TypeAlias
 from uuid import uuid4
 
-from ktui.adapters.acls.model import ANY_NAME, Pattern, ResourceKind
+from ktui.adapters.acls.model import ANY_NAME, AclPatternType, ResourceKind
 from ktui.adapters.acls.requests.acls import describe_acls
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.requests.describe_producers import ActiveProducer, describe_producers
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.client.requests.transactions import (
     Transaction,
     describe_transactions,
+    find_transactions,
     may_describe,
-    transactions_of,
 )
 from ktui.adapters.cluster.coordinator_partition import coordinator_partition
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.cluster.topic_names import TRANSACTION_TOPIC
-from ktui.adapters.common.errors import AdapterError, NotSupported, RequestError
-from ktui.adapters.common.steps import in_steps
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
+from ktui.adapters.common.steps import run_steps
 from ktui.adapters.transactions.verdict import (
     NOT_QUERIED,
-    CoordinatorView,
+    CoordinatorReport,
     TransactionStatus,
     TransactionVerdict,
     judge_transaction,
 )
 from ktui.frozen import frozen
 
-Key: TypeAlias = tuple[str, int, int]
+ProducerKey: TypeAlias = tuple[str, int, int]
 """A topic, partition and producer ID."""
 _UNSUPPORTED_REASON: Final = "the brokers do not support ListTransactions, which requires Kafka 3.0 or later"
 _HIDDEN_REASON: Final = (
@@ -54,7 +54,7 @@ class PartitionProducer(NamedTuple):
     leader: Link
 
     @property
-    def key(self) -> Key:
+    def key(self) -> ProducerKey:
         return self.topic, self.partition, self.producer.id
 
 
@@ -64,7 +64,7 @@ class Diagnosis:
 
     transactions: Mapping[int, Transaction]
     """The transactions by producer ID."""
-    verdicts: Mapping[Key, TransactionVerdict]
+    verdicts: Mapping[ProducerKey, TransactionVerdict]
     """The verdict on each open transaction, except those that turned out to have ended meanwhile."""
     errors: Mapping[int, AdapterError]
     """The error of each broker that did not report its transactions."""
@@ -113,7 +113,7 @@ async def diagnose(brokers: Mapping[int, Link], producers: Sequence[PartitionPro
             if listing.coordinators != coordinators:
                 hidden_reason = f"the leaders of {TRANSACTION_TOPIC} have just changed"
     incomplete_reason = listing.coordinators if isinstance(listing.coordinators, str) else None
-    view = CoordinatorView(listing.transactions, incomplete_reason, hidden_reason)
+    view = CoordinatorReport(listing.transactions, incomplete_reason, hidden_reason)
     verdicts = {entry.key: _verdict_for(entry, view, is_still_open=True) for entry in open_entries}
     suspects = [entry for entry in open_entries if verdicts[entry.key].status is TransactionStatus.HANGING]
     still_open = await _recheck_open(suspects)
@@ -140,7 +140,7 @@ async def _list_transactions(
 
 
 def _verdict_for(
-    entry: PartitionProducer, view: CoordinatorView, *, is_still_open: bool
+    entry: PartitionProducer, view: CoordinatorReport, *, is_still_open: bool
 ) -> TransactionVerdict:
     """Return the verdict on one producer's open transaction on its partition."""
     return judge_transaction(
@@ -158,9 +158,9 @@ async def _query_broker(
     """
     try:
         if not topics:
-            return _Report(await transactions_of([link], producers), ())
+            return _Report(await find_transactions([link], producers), ())
         before = await _fetch_coordinators(link, topics)
-        transactions = await transactions_of([link], producers)
+        transactions = await find_transactions([link], producers)
         return _Report(transactions, (before, await _fetch_coordinators(link, topics)))
     except AdapterError as error:
         return error
@@ -173,11 +173,11 @@ async def _fetch_coordinators(link: Link, topics: Collection[str]) -> tuple[_Lea
     """
     try:
         raw = await fetch_metadata(link, sorted({TRANSACTION_TOPIC, *topics}))
-        metadata = await in_steps(MetadataDecoder().decode_named(raw))
+        metadata = await run_steps(MetadataDecoder().decode_named(raw))
     except RequestError as error:
         return error
     for name, code in metadata.topic_errors.items():
-        reason = refusal(code, needs=f"Describe on Topic {name}")
+        reason = error_for_code(code, needs=f"Describe on Topic {name}")
         return AdapterError(f"cannot describe {name}: {reason}")
     table = next((topic.table for topic in metadata.topics if topic.name == TRANSACTION_TOPIC), None)
     leaders = (
@@ -213,7 +213,7 @@ def _agreed_coordinators(
 
 def _failure_reason(broker: int, error: AdapterError) -> str:
     """Return the message that explains why a broker did not report its transactions."""
-    if isinstance(error, NotSupported):
+    if isinstance(error, NotSupportedError):
         return _UNSUPPORTED_REASON
     return f"broker {broker} did not report its transactions: {error}"
 
@@ -271,15 +271,15 @@ async def _acl_samples(link: Link) -> list[str]:
         if error.code == ErrorCode.SECURITY_DISABLED:
             return []
         raise
-    literals = {acl.name for acl in acls if acl.pattern == Pattern.LITERAL} - {ANY_NAME}
-    prefixes = {"", *(acl.name for acl in acls if acl.pattern == Pattern.PREFIXED)}
+    literals = {acl.name for acl in acls if acl.pattern == AclPatternType.LITERAL} - {ANY_NAME}
+    prefixes = {"", *(acl.name for acl in acls if acl.pattern == AclPatternType.PREFIXED)}
     # After a character that no ACL contains, a sample cannot match a longer prefix by accident.
     used = set("".join(literals | prefixes))
     separator = next(char for char in map(chr, count(ord("+"))) if char not in used)
     return sorted(literals | {f"{prefix}{separator}ktui-probe" for prefix in prefixes})
 
 
-async def _recheck_open(suspects: Sequence[PartitionProducer]) -> dict[Key, bool]:
+async def _recheck_open(suspects: Sequence[PartitionProducer]) -> dict[ProducerKey, bool]:
     """Return whether each transaction is still open, omitting those whose leader fails to report them."""
     by_leader: dict[Link, list[PartitionProducer]] = {}
     for suspect in suspects:
@@ -290,7 +290,7 @@ async def _recheck_open(suspects: Sequence[PartitionProducer]) -> dict[Key, bool
     return {key: is_open for result in results for key, is_open in result.items()}
 
 
-async def _recheck_on_leader(leader: Link, suspects: Sequence[PartitionProducer]) -> dict[Key, bool]:
+async def _recheck_on_leader(leader: Link, suspects: Sequence[PartitionProducer]) -> dict[ProducerKey, bool]:
     """Return whether each transaction on one leader is still open with the same producer epoch and start offset."""
     indexes: dict[str, set[int]] = {}
     for suspect in suspects:

@@ -49,7 +49,7 @@ NO_VERDICT: Final = TransactionVerdict(TransactionStatus.UNKNOWN, NOT_QUERIED)
 
 
 @frozen
-class CoordinatorView:
+class CoordinatorReport:
     """The transactions that the coordinators report for some producers, and the reasons why some may be missing."""
 
     transactions: Mapping[int, Transaction] = field(default_factory=dict)
@@ -66,7 +66,7 @@ class CoordinatorView:
 
 
 def judge_transaction(
-    partition: tuple[str, int], producer: ActiveProducer, view: CoordinatorView, *, is_still_open: bool
+    partition: tuple[str, int], producer: ActiveProducer, view: CoordinatorReport, *, is_still_open: bool
 ) -> TransactionVerdict:
     """Return the verdict on the transaction that `producer` has open on `partition`.
 

@@ -8,7 +8,7 @@ UNITS: Final = ((86_400, "d"), (3_600, "h"), (60, "m"), (1, "s"))
 """The length in seconds and the suffix of each unit, longest first."""
 
 
-def duration_text(milliseconds: int) -> str:
+def format_exact_duration(milliseconds: int) -> str:
     """Format milliseconds in the largest unit that is exact, such as `7d`, `36h` or `250ms`."""
     if milliseconds % 1000 or not milliseconds:
         return f"{milliseconds}ms"

@@ -18,14 +18,14 @@ _MONTH: Final = re.compile(r"\d ?(?:M|(?i:months?|mon?))(?![A-Za-z])", re.ASCII)
 EXAMPLES: Final = "7d, 36h, 90m, 10s, 500ms"
 
 
-def one_spaced(text: str) -> str:
+def collapse_whitespace(text: str) -> str:
     """Strip the text, and replace each run of whitespace with one space."""
     return " ".join(text.split())
 
 
-def duration_ms(text: str) -> int:
+def parse_duration_ms(text: str) -> int:
     """Parse a duration into milliseconds. Raises ValueError with a hint about the expected format."""
-    normalized = one_spaced(text)
+    normalized = collapse_whitespace(text)
     if _MONTH.search(normalized):
         raise ValueError("use 5m for five minutes, or 30d for a month")
     if not normalized or _PART.sub("", normalized):

@@ -22,9 +22,9 @@ from ktui.aliases import method_aliases
 if TYPE_CHECKING:
     import regex
 
-LIMIT_S: Final = 0.05
+SEARCH_TIMEOUT_S: Final = 0.05
 """The time limit for searching one text."""
-PATIENCE_S: Final = 5.0
+BACKGROUND_TIMEOUT_S: Final = 5.0
 """The time limit for a search that does not block the user."""
 _MAX_CACHED_RESULTS: Final = 10_000
 _MAX_FAST_STEPS: Final = 3_000_000
@@ -43,7 +43,7 @@ _SHARED_FLAGS: Final = re.IGNORECASE | re.MULTILINE | re.DOTALL | re.VERBOSE
 
 
 @method_aliases(settle="retry_search")
-class TakesTooLong(Exception):
+class RegexTimeoutError(Exception):
     """Raised when a regular expression search exceeds its time limit."""
 
     def __init__(self, expression: re.Pattern[str], text: str) -> None:
@@ -62,7 +62,7 @@ class TakesTooLong(Exception):
         if len(_SLOW_RESULTS) >= _MAX_CACHED_RESULTS:
             _SLOW_RESULTS.clear()
         _SLOW_RESULTS[_cache_key(self.expression, self.text)] = _search_with_timeout(
-            PATIENCE_S, self.expression, self.text
+            BACKGROUND_TIMEOUT_S, self.expression, self.text
         )
 
 
@@ -70,13 +70,13 @@ _SLOW_RESULTS: Final[dict[tuple[str, int, int, int], bool]] = {}
 """The results of slow searches, keyed by pattern and text."""
 
 
-def is_found(expression: re.Pattern[str], text: str) -> bool:
+def safe_search(expression: re.Pattern[str], text: str) -> bool:
     """Return whether a pattern matches anywhere in the text. Raises RegexTimeoutError if the search takes too long."""
     prepared, max_fast_length = _prepare_pattern(expression.pattern, expression.flags)
     if len(text) <= max_fast_length:
         return prepared.search(text) is not None
     cached = _SLOW_RESULTS.get(_cache_key(prepared, text)) if _SLOW_RESULTS else None
-    return _search_with_timeout(LIMIT_S, prepared, text) if cached is None else cached
+    return _search_with_timeout(SEARCH_TIMEOUT_S, prepared, text) if cached is None else cached
 
 
 def _cache_key(expression: re.Pattern[str], text: str) -> tuple[str, int, int, int]:
@@ -109,10 +109,10 @@ def _search_with_timeout(limit_s: float, expression: re.Pattern[str], text: str)
             is not None
         )
     except TimeoutError:
-        raise TakesTooLong(expression, text) from None
+        raise RegexTimeoutError(expression, text) from None
 
 
-def is_found_by_schema(source: str, text: str) -> bool:
+def matches_schema_pattern(source: str, text: str) -> bool:
     """Return whether a JSON Schema pattern matches. It may use Unicode properties and `(?<name>…)` groups.
 
     Raises ValueError if the pattern is invalid or the search times out.
@@ -120,12 +120,12 @@ def is_found_by_schema(source: str, text: str) -> bool:
     import regex
 
     try:
-        return _compile_with_regex(source, 0).search(text, timeout=PATIENCE_S) is not None
+        return _compile_with_regex(source, 0).search(text, timeout=BACKGROUND_TIMEOUT_S) is not None
     except (regex.error, TimeoutError) as error:
         raise ValueError(f"the schema's pattern {source!r} cannot be used: {error}") from None
 
 
-def load_behind() -> None:
+def preload_regex() -> None:
     """Import the slow-loading `regex` module on a background thread, so that it is ready when the user finishes
     typing.
     """

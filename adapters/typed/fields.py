@@ -12,8 +12,8 @@ from dataclasses import KW_ONLY
 from datetime import UTC, tzinfo
 from typing import Any, Final, NamedTuple, TypeAlias
 
-from ktui.adapters.typed.moments import NotAMoment, read_moment
-from ktui.adapters.typed.sizes import size_bytes
+from ktui.adapters.typed.moments import InvalidTimeError, parse_timestamp_ms
+from ktui.adapters.typed.sizes import parse_size_bytes
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -21,7 +21,7 @@ _SEPARATORS: Final = re.compile(r"[\s,]+")
 
 
 @frozen
-class Now:
+class FieldTimeContext:
     """The clock and time zone for interpreting times that have no date or zone.
 
     `ms` is a function, because a form can stay open for a while.
@@ -31,19 +31,19 @@ class Now:
     zone: tzinfo | None = UTC
 
 
-Read: TypeAlias = Callable[[str, Now], Any]
+FieldParser: TypeAlias = Callable[[str, FieldTimeContext], Any]
 """A parser for a field's text. It raises ValueError with a message that follows the field's name: `must be a
 whole number`.
 """
 
 
-def as_typed(text: str, now: Now) -> str:
+def parse_text(text: str, now: FieldTimeContext) -> str:
     """Return the text unchanged. This is the default parser of a field."""
     del now
     return text
 
 
-def whole_number(text: str, now: Now) -> int:
+def parse_whole_number(text: str, now: FieldTimeContext) -> int:
     """Parse a non-negative integer. Raises ValueError for anything else."""
     del now
     if not (text.isascii() and text.isdigit()):
@@ -51,25 +51,25 @@ def whole_number(text: str, now: Now) -> int:
     return int(text)
 
 
-def signed_number(text: str, now: Now) -> int:
+def parse_signed_number(text: str, now: FieldTimeContext) -> int:
     """Parse an integer with an optional plus or minus sign."""
-    number = whole_number(text[1:] if text.startswith(("+", "-")) else text, now)
+    number = parse_whole_number(text[1:] if text.startswith(("+", "-")) else text, now)
     return -number if text.startswith("-") else number
 
 
-def positive_number(text: str, now: Now) -> int:
+def parse_positive_number(text: str, now: FieldTimeContext) -> int:
     """Parse an integer of at least 1."""
-    number = signed_number(text, now)
+    number = parse_signed_number(text, now)
     if number < 1:
         raise ValueError("must be at least 1")
     return number
 
 
-def bytes_a_second(text: str, now: Now) -> int:
+def parse_byte_rate(text: str, now: FieldTimeContext) -> int:
     """Parse a positive rate in bytes per second, such as `20M`."""
     del now
     try:
-        size = size_bytes(text)
+        size = parse_size_bytes(text)
     except ValueError:
         size = 0
     if size < 1:
@@ -77,22 +77,22 @@ def bytes_a_second(text: str, now: Now) -> int:
     return size
 
 
-class Moment(NamedTuple):
+class ZonedTimestamp(NamedTuple):
     """A timestamp in milliseconds since the epoch, with the time zone in which to display it."""
 
     ms: int
     zone: tzinfo | None
 
 
-def moment(text: str, now: Now) -> Moment:
+def parse_zoned_timestamp(text: str, now: FieldTimeContext) -> ZonedTimestamp:
     """Parse an absolute or relative time. Raises ValueError with a hint about the expected format."""
     try:
-        return Moment(read_moment(text, now.ms(), now.zone), now.zone)
-    except NotAMoment as error:
+        return ZonedTimestamp(parse_timestamp_ms(text, now.ms(), now.zone), now.zone)
+    except InvalidTimeError as error:
         raise ValueError(error.advice) from None
 
 
-def separate(text: str) -> Iterator[str]:
+def split_names(text: str) -> Iterator[str]:
     """Split a line into names, keeping partition numbers with their topic, as in `orders:0,2 payments`.
 
     A number after a semicolon is a name, because a topic can be called `2024`.
@@ -110,13 +110,13 @@ def separate(text: str) -> Iterator[str]:
             yield pending
 
 
-def whole_line(text: str) -> Iterator[str]:
+def split_single(text: str) -> Iterator[str]:
     """Yield the stripped line as one name, which may contain spaces and commas, unless the line is blank."""
     if text.strip():
         yield text.strip()
 
 
-def each_line(text: str) -> Iterator[str]:
+def split_lines(text: str) -> Iterator[str]:
     """Yield each non-blank line. A form shows a multi-line input for a field that is split this way."""
     return (line for line in text.split("\n") if line.strip())
 
@@ -135,7 +135,7 @@ class Field:
     _: KW_ONLY
     option: str = ""
     metavar: str = ""
-    read: Read = as_typed
+    read: FieldParser = parse_text
     choices: tuple[str, ...] = ()
     first: str = ""
     """The default value."""
@@ -145,7 +145,7 @@ class Field:
     is_needed: bool = False
     is_many: bool = False
     """True if the field takes several values: by repeating the option in the CLI, or through `split` in a form."""
-    split: Callable[[str], Iterable[str]] = separate
+    split: Callable[[str], Iterable[str]] = split_names
     is_here: bool = False
     """True if the console takes the value from the resource under the cursor."""
     is_secret: bool = False
@@ -188,7 +188,7 @@ AnyField: TypeAlias = Field | OneOf
 Values: TypeAlias = Mapping[str, Any]
 
 
-class FieldFault(ValueError):
+class FieldError(ValueError):
     """Raised when an input is missing or invalid. `field` is the field to fix, and `sentence` is the message."""
 
     def __init__(self, field: Field | OneOf, sentence: str) -> None:
@@ -197,7 +197,7 @@ class FieldFault(ValueError):
         self.sentence = sentence
 
 
-def value_of(field: Field, text: str | Sequence[str] | bool | None, now: Now) -> Any:
+def parse_field_value(field: Field, text: str | Sequence[str] | bool | None, now: FieldTimeContext) -> Any:
     """Parse a field's raw input. Empty input gives the default, or else None, False or (), depending on the field.
 
     Raises FieldError if the input is invalid or a required value is missing.
@@ -214,23 +214,23 @@ def value_of(field: Field, text: str | Sequence[str] | bool | None, now: Now) ->
     entered = entered if entered.strip() else field.first
     if not entered:
         if field.is_needed:
-            raise FieldFault(field, "is required")
+            raise FieldError(field, "is required")
         return None
     return _parse_one_value(field, entered, now)
 
 
-def _parse_one_value(field: Field, text: str, now: Now) -> Any:
+def _parse_one_value(field: Field, text: str, now: FieldTimeContext) -> Any:
     """Parse one value with the field's choices or parser. Raises FieldError if it is invalid.
 
     Plain text is not stripped, because a name from the shell may have surrounding spaces.
     """
-    text = text if field.read is as_typed and not field.choices else text.strip()
+    text = text if field.read is parse_text and not field.choices else text.strip()
     if field.choices:
         found = next((choice for choice in field.choices if choice.lower() == text.lower()), None)
         if found is None:
-            raise FieldFault(field, f"must be one of {', '.join(field.choices)}, not {text!r}")
+            raise FieldError(field, f"must be one of {', '.join(field.choices)}, not {text!r}")
         return found
     try:
         return field.read(text, now)
     except ValueError as error:
-        raise FieldFault(field, str(error)) from None
+        raise FieldError(field, str(error)) from None

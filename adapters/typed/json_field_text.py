@@ -12,7 +12,7 @@ import json
 import re
 from typing import Final
 
-from ktui.adapters.typed.json_fields import Anywhere, Every, FieldPath, Literal, PathStep
+from ktui.adapters.typed.json_fields import FieldPath, Literal, PathStep, RecursiveStep, WildcardStep
 
 NAME: Final = r"[\w@$-]+"
 QUOTED: Final = r'"(?:[^"\\]|\\.)*"|\'[^\']*\''
@@ -33,7 +33,7 @@ _CONSTANTS: Final[dict[str, Literal]] = {"true": True, "false": False, "null": N
 _EXPECTED: Final = "expected a number, true, false, null or a quoted string"
 
 
-def path_at(text: str, position: int) -> tuple[FieldPath, int]:
+def parse_field_path(text: str, position: int) -> tuple[FieldPath, int]:
     """Parse the field path that starts at a position, and return it with the position after it.
 
     Raises ValueError if there is no valid path.
@@ -57,15 +57,15 @@ def path_at(text: str, position: int) -> tuple[FieldPath, int]:
 def _parse_step(match: re.Match[str]) -> PathStep:
     """Convert a match of one path segment to a `PathStep`."""
     if match["deep"] is not None:
-        return Anywhere(match["deep"])
+        return RecursiveStep(match["deep"])
     if match["index"] is not None:
         return int(match["index"])
     if match["every"] is not None:
-        return Every.ELEMENT
-    return match["name"] or unquoted_json(match["quoted"] or match["inner"])
+        return WildcardStep.ELEMENT
+    return match["name"] or unquote_json(match["quoted"] or match["inner"])
 
 
-def literal_of_word(word: str, *, is_ordered: bool) -> Literal:
+def parse_bare_literal(word: str, *, is_ordered: bool) -> Literal:
     """Parse an unquoted word as a constant, number or string. Raises ValueError if it is ambiguous.
 
     `is_ordered` means that the word follows < or >, where the only strings allowed are dates.
@@ -84,17 +84,17 @@ def literal_of_word(word: str, *, is_ordered: bool) -> Literal:
     return word
 
 
-def unquoted_json(quoted: str) -> str:
+def unquote_json(quoted: str) -> str:
     """Unquote a string by JSON's rules. If it has an escape that JSON does not define, fall back to `unquote`."""
     if quoted.startswith('"'):
         try:
             return str(json.loads(quoted, strict=False))
         except ValueError:
             pass
-    return unquoted(quoted)
+    return unquote(quoted)
 
 
-def unquoted(quoted: str) -> str:
+def unquote(quoted: str) -> str:
     """Remove the quotes around a string. In double quotes, only escaped quotes and backslashes are unescaped."""
     content = quoted[1:-1]
     return re.sub(r'\\(["\\])', r"\1", content) if quoted.startswith('"') else content

@@ -12,7 +12,7 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from enum import Enum
 from typing import Any, Final
 
-from ktui.adapters.typed.expressions import is_found
+from ktui.adapters.typed.expressions import safe_search
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -30,20 +30,20 @@ ABSENT: Final = object()
 """The sentinel for a path that matches nothing. It compares equal to null and to nothing else."""
 
 
-class Every(Enum):
+class WildcardStep(Enum):
     """A path step that selects every element of an array."""
 
     ELEMENT = "[]"
 
 
 @frozen
-class Anywhere:
+class RecursiveStep:
     """A path step that selects all fields with this name at any depth, written `..name`."""
 
     name: str
 
 
-PathStep = str | int | Every | Anywhere
+PathStep = str | int | WildcardStep | RecursiveStep
 """One step of a path: a field name, an array index (negative from the end), or a step that selects many values."""
 
 
@@ -63,7 +63,7 @@ class FieldPath:
 
 
 @frozen
-class Exists:
+class FieldExists:
     """A condition that a field is present and is neither null nor false."""
 
     path: FieldPath
@@ -76,7 +76,7 @@ class Exists:
 
 
 @frozen
-class Compare:
+class FieldComparison:
     """A condition that compares a field with a literal. Values of different types are simply unequal.
 
     A numeric string is converted when it is compared with a number, because Protobuf's 64-bit integers and
@@ -101,9 +101,9 @@ class Compare:
             value = None
         literal: object = self.literal
         if isinstance(value, str) and type(literal) in (int, float):
-            value = json_of(value)
+            value = try_parse_json(value)
         elif isinstance(literal, str) and type(value) in (int, float):
-            literal = json_of(literal)
+            literal = try_parse_json(literal)
         if not _have_same_json_type(value, literal):
             return False
         if value is None or isinstance(value, bool):
@@ -112,7 +112,7 @@ class Compare:
 
 
 @frozen
-class Matches:
+class FieldRegexMatch:
     """The condition `.field ~ "regex"`, which searches anywhere in a string or in the text of a number."""
 
     path: FieldPath
@@ -123,14 +123,14 @@ class Matches:
     def holds(self, value: object) -> bool:
         """Return whether the JSON value satisfies the condition."""
         texts = (str(item) if type(item) in (int, float) else item for item in self.path.select(value))
-        has_match = any(isinstance(text, str) and is_found(self.pattern, text) for text in texts)
+        has_match = any(isinstance(text, str) and safe_search(self.pattern, text) for text in texts)
         return has_match is not self.is_opposite
 
 
-Expression = Exists | Compare | Matches
+Expression = FieldExists | FieldComparison | FieldRegexMatch
 
 
-class NotYet(Exception):
+class EvaluationPendingError(Exception):
     """Raised when a value cannot be evaluated until something has been fetched. Await `over()`, then try again."""
 
     def __init__(self, over: Callable[[], Awaitable[None]]) -> None:
@@ -138,7 +138,7 @@ class NotYet(Exception):
         self.over = over
 
 
-def json_of(data: bytes | str | None) -> object:
+def try_parse_json(data: bytes | str | None) -> object:
     """Parse JSON, or return ABSENT if the data is empty or invalid."""
     if not data or data[:1] == b"\0":
         return ABSENT  # `json` would take a leading NUL as a sign of another encoding.
@@ -152,9 +152,9 @@ def json_of(data: bytes | str | None) -> object:
 def _apply_step(value: object, step: PathStep) -> Iterable[object]:
     """Return the values that one path step selects from a JSON value."""
     match step:
-        case Anywhere(name):
+        case RecursiveStep(name):
             return _find_recursively(name, value)
-        case Every.ELEMENT:
+        case WildcardStep.ELEMENT:
             return value if isinstance(value, list) else ()
         case int():
             return (value[step] if isinstance(value, list) and -len(value) <= step < len(value) else ABSENT,)

@@ -12,10 +12,10 @@ from datetime import UTC, date, datetime, time, timedelta, timezone, tzinfo
 from time import time as time_now
 from typing import Final
 
-from ktui.adapters.typed.durations import EXAMPLES, duration_ms, one_spaced
+from ktui.adapters.typed.durations import EXAMPLES, collapse_whitespace, parse_duration_ms
 
-ADVICE: Final = "expected a time such as 2026-11-23T13:00:00Z, yesterday 13:00, 13:00 or 2h ago"
-MOST_AHEAD: Final = timedelta(days=366)
+TIME_FORMAT_HINT: Final = "expected a time such as 2026-11-23T13:00:00Z, yesterday 13:00, 13:00 or 2h ago"
+MAX_FUTURE: Final = timedelta(days=366)
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 _MS: Final = timedelta(milliseconds=1)
 _MAX_UTC_OFFSET: Final = timedelta(hours=14)
@@ -45,7 +45,7 @@ _DATE_COMMAND_OUTPUT: Final = re.compile(
 )
 
 
-class NotAMoment(ValueError):
+class InvalidTimeError(ValueError):
     """Raised when text is not a valid time. The message quotes the text, and `advice` says what to type instead."""
 
     def __init__(self, text: str, advice: str) -> None:
@@ -53,27 +53,27 @@ class NotAMoment(ValueError):
         self.advice = advice
 
 
-def read_moment(text: str, now_ms: int, zone: tzinfo | None) -> int:
+def parse_timestamp_ms(text: str, now_ms: int, zone: tzinfo | None) -> int:
     """Parse an absolute or relative time into epoch milliseconds. A time without a date means its latest occurrence.
 
     Raises InvalidTimeError if the text is invalid, ambiguous, before 1970 or more than a year ahead.
     """
-    normalized = _normalize_pasted(one_spaced(text.replace("\N{MINUS SIGN}", "-")))
+    normalized = _normalize_pasted(collapse_whitespace(text.replace("\N{MINUS SIGN}", "-")))
     try:
         at_ms = _parse_normalized(normalized, now_ms, zone)
-        if not 0 <= at_ms <= now_ms + MOST_AHEAD // _MS:
-            formatted = written(at_ms, UTC)
+        if not 0 <= at_ms <= now_ms + MAX_FUTURE // _MS:
+            formatted = format_timestamp_ms(at_ms, UTC)
             raise ValueError(
                 f"{formatted} is out of range; the time must be after 1970 and at most a year in the future"
             )
     except OverflowError:
-        raise NotAMoment(text, ADVICE) from None
+        raise InvalidTimeError(text, TIME_FORMAT_HINT) from None
     except ValueError as error:
-        raise NotAMoment(text, str(error)) from None
+        raise InvalidTimeError(text, str(error)) from None
     return at_ms
 
 
-def written(at_ms: int, zone: tzinfo | None) -> str:
+def format_timestamp_ms(at_ms: int, zone: tzinfo | None) -> str:
     """Format a timestamp as `2026-11-23 13:00:00 UTC`, with milliseconds if any. `parse_timestamp_ms` accepts
     the result.
     """
@@ -85,7 +85,7 @@ def written(at_ms: int, zone: tzinfo | None) -> str:
     return f"{at:%Y-%m-%d %H:%M:%S}{fraction} {at:%Z}"
 
 
-def remark_of_future(at_ms: int) -> str:
+def future_time_warning(at_ms: int) -> str:
     """Return a warning to append to a plan's summary if the timestamp is in the future, or else an empty string.
 
     A cutoff in the future includes all existing records.
@@ -122,11 +122,11 @@ def _parse_normalized(text: str, now_ms: int, zone: tzinfo | None) -> int:
         return _parse_date_time(match, _EPOCH + now_ms * _MS, zone)
     ago = _AGO.fullmatch(text)
     if ago is None or not re.search("[A-Za-z]", ago[1]) or re.search(r"[-:/+]", ago[1]):
-        raise ValueError(ADVICE)
+        raise ValueError(TIME_FORMAT_HINT)
     try:
-        return now_ms - duration_ms(ago[1])
+        return now_ms - parse_duration_ms(ago[1])
     except ValueError as error:
-        raise ValueError(ADVICE if EXAMPLES in str(error) else str(error)) from None
+        raise ValueError(TIME_FORMAT_HINT if EXAMPLES in str(error) else str(error)) from None
 
 
 def _parse_epoch_ms(digits: str) -> int:
@@ -144,7 +144,7 @@ def _parse_epoch_ms(digits: str) -> int:
         parts = [digits[at : at + 2] for at in range(8, count, 2)]
         day = f"{digits[:4]}-{digits[4:6]}-{digits[6:8]}"
         raise ValueError(f"use {day}T{':'.join(parts)}, or epoch milliseconds (13 digits)")
-    raise ValueError(f"{ADVICE}; epoch milliseconds have 13 digits")
+    raise ValueError(f"{TIME_FORMAT_HINT}; epoch milliseconds have 13 digits")
 
 
 def _parse_date_time(match: re.Match[str], now: datetime, display_zone: tzinfo | None) -> int:

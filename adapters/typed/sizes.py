@@ -6,7 +6,7 @@ import re
 from decimal import Decimal
 from typing import Final
 
-from ktui.adapters.typed.durations import one_spaced
+from ktui.adapters.typed.durations import collapse_whitespace
 
 _SIZE: Final = re.compile(
     r"(\d{1,18}(?:\.\d{1,9})?) ?(?:([kmgt])(i)?)?(?:b|bytes?)?", re.ASCII | re.IGNORECASE
@@ -14,9 +14,9 @@ _SIZE: Final = re.compile(
 _POWER: Final = {"": 0, "k": 1, "m": 2, "g": 3, "t": 4}
 
 
-def size_bytes(text: str) -> int:
+def parse_size_bytes(text: str) -> int:
     """Parse a size into bytes. Raises ValueError with a hint about the expected format."""
-    match = _SIZE.fullmatch(one_spaced(text))
+    match = _SIZE.fullmatch(collapse_whitespace(text))
     if match is None:
         raise ValueError("expected a size such as 500M, 2G, 1 GiB, or a number of bytes")
     if "." in match[1] and match[2] is None:

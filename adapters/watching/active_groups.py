@@ -12,36 +12,36 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.judgement import ABANDONED_S
 from ktui.adapters.groups.model import LastActive
-from ktui.adapters.groups.view import GroupsView
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.watching.memory import Memory
+from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.watching.memory import WatchStateStore
 
 FILE: Final = "groups"
-PERIOD_S: Final = 5.0
-SAVE_S: Final = 60.0
+UPDATE_INTERVAL_S: Final = 5.0
+SAVE_INTERVAL_S: Final = 60.0
 """The interval between writes of the file when only timestamps have changed."""
-DELETED_S: Final = 60.0
+DELETED_AFTER_S: Final = 60.0
 """The time after which a group that no broker lists counts as deleted. A new coordinator lists it sooner."""
 
 
 class ActiveGroups:
     """A persistent record of the groups that recently had members. `groups` maps each name to its last activity."""
 
-    def __init__(self, memory: Memory) -> None:
+    def __init__(self, memory: WatchStateStore) -> None:
         self._store = memory
         self.groups = memory.read(FILE, _groups_from_json) or {}
         self._saved = self.groups
         self._saved_at = -inf
         self._absent_since: dict[str, float] = {}
 
-    async def run(self, picture: Callable[[], ClusterPicture]) -> None:
+    async def run(self, picture: Callable[[], ClusterState]) -> None:
         """Update the record periodically from the latest cluster state, until cancelled."""
         while True:
             newest = picture()
             await asyncio.to_thread(self.update, newest.groups, newest.snapshot, time.time())
-            await asyncio.sleep(PERIOD_S)
+            await asyncio.sleep(UPDATE_INTERVAL_S)
 
-    def update(self, view: GroupsView, snapshot: ClusterSnapshot, now: float) -> None:
+    def update(self, view: GroupsSnapshot, snapshot: ClusterSnapshot, now: float) -> None:
         """Add the groups that have members, drop deleted and abandoned ones, and save the result. This blocks
         on disk I/O.
         """
@@ -59,9 +59,9 @@ class ActiveGroups:
         self.groups = {
             name: active
             for name, active in groups.items()
-            if now - active.at < ABANDONED_S and now - self._absent_since.get(name, now) < DELETED_S
+            if now - active.at < ABANDONED_S and now - self._absent_since.get(name, now) < DELETED_AFTER_S
         }
-        is_due = self.groups.keys() != self._saved.keys() or not 0 <= now - self._saved_at < SAVE_S
+        is_due = self.groups.keys() != self._saved.keys() or not 0 <= now - self._saved_at < SAVE_INTERVAL_S
         if is_due and self.groups != self._saved and self._store.write(FILE, _groups_to_json(self.groups)):
             self._saved, self._saved_at = self.groups, now
 

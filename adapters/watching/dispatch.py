@@ -7,20 +7,20 @@ import contextlib
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final, TypeAlias
 
-from ktui.adapters.alerts.book import AlertBook
-from ktui.adapters.alerts.courier import Courier
+from ktui.adapters.alerts.book import AlertTracker
+from ktui.adapters.alerts.courier import AlertSender
 from ktui.adapters.alerts.receivers import Receiver
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import ConfigError
 
-RELOAD_S: Final = 60.0
+RELOAD_INTERVAL_S: Final = 60.0
 """The interval between attempts to read an unreadable address."""
 
-Loaders: TypeAlias = Mapping[str, Callable[[], Receiver]]
+ReceiverLoaders: TypeAlias = Mapping[str, Callable[[], Receiver]]
 """Functions that create a receiver, by the setting that names it. They may block and raise ConfigError."""
 
 
-class Dispatch:
+class AlertDispatcher:
     """A dispatcher that loads the alert receivers of one cluster and runs a sender for each.
 
     `keep` saves delivery receipts and `say` prints a status message. Both are passed to each sender.
@@ -29,15 +29,15 @@ class Dispatch:
     def __init__(
         self,
         receivers: Sequence[Receiver],
-        loaders: Loaders,
-        book: AlertBook,
+        loaders: ReceiverLoaders,
+        book: AlertTracker,
         keep: Callable[[], None],
         say: Callable[[str], None],
     ) -> None:
         self._tracker = book
         self._save_receipts = keep
         self._say = say
-        self._senders = {receiver.id: Courier(receiver, book, keep, say) for receiver in receivers}
+        self._senders = {receiver.id: AlertSender(receiver, book, keep, say) for receiver in receivers}
         self._unloaded = dict(loaders)
         self._reloads = {setting: asyncio.Event() for setting in loaders}
         self.errors: dict[str, ConfigError] = {}
@@ -91,7 +91,7 @@ class Dispatch:
             self._say(f"{setting} is now readable; sending alerts to {receiver.name}")
         self._update_has_tried()
         if receiver.id not in self._senders:  # a receiver that is named twice gets each alert once
-            sender = self._senders[receiver.id] = Courier(
+            sender = self._senders[receiver.id] = AlertSender(
                 receiver, self._tracker, self._save_receipts, self._say
             )
             await sender.run()
@@ -110,7 +110,7 @@ class Dispatch:
             self.errors[setting] = outcome
             self._update_has_tried()
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(RELOAD_S):
+                async with asyncio.timeout(RELOAD_INTERVAL_S):
                     await self._reloads[setting].wait()
 
     def _update_has_tried(self) -> None:

@@ -16,12 +16,12 @@ from math import inf, isinf
 from typing import Any, Final
 
 from ktui.adapters.authentication.security import OAuthLogin, PasswordLogin, Security
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NobodyReached
-from ktui.adapters.common.login_tries import WAITS_S
+from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep
+from ktui.adapters.common.login_tries import LOGIN_BACKOFFS_S
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import WebAddress
-from ktui.adapters.routes.login_turns import NotLetIn, turns_at
-from ktui.adapters.watching.memory import Memory
+from ktui.adapters.routes.login_turns import CredentialsRejectedError, login_gate_for
+from ktui.adapters.watching.memory import WatchStateStore
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -31,7 +31,7 @@ _FINGERPRINT_BYTES: Final = 3
 
 
 @frozen
-class Refusals:
+class AuthFailures:
     """The number of times that some credentials were rejected, and the time of the next attempt.
 
     `mark` is a salted fingerprint of the credentials.
@@ -46,7 +46,7 @@ class Refusals:
 
     def wait_s(self, now: float) -> float:
         """Return the seconds until the next attempt is allowed, or inf if there is no automatic retry."""
-        return inf if isinf(self.next_at) else min(max(0.0, self.next_at - now), max(WAITS_S))
+        return inf if isinf(self.next_at) else min(max(0.0, self.next_at - now), max(LOGIN_BACKOFFS_S))
 
 
 @method_aliases(
@@ -57,16 +57,16 @@ class Refusals:
     tries_again="record_attempt",
     wish="retry_now",
 )
-class RefusedLogin:
+class AuthFailureStore:
     """A persistent count of authentication failures at one server, valid while the credentials stay the same."""
 
-    def __init__(self, memory: Memory, file: str = "login") -> None:
+    def __init__(self, memory: WatchStateStore, file: str = "login") -> None:
         self._store = memory
         self._file = file
         self._failures = memory.read(file, _failures_from_json)
         self._is_counted_ahead = False
 
-    def failures_for(self, login: Secret) -> Refusals | None:
+    def failures_for(self, login: Secret) -> AuthFailures | None:
         """Return the failures recorded for these credentials, or None if there were none since they last succeeded."""
         failures = self._failures
         return (
@@ -79,7 +79,7 @@ class RefusedLogin:
         """
         count, salt = 0 if (failures := self.failures_for(login)) is None else failures.count, os.urandom(16)
         wait_s = max(least_s, _backoff_s(count))
-        self._save(Refusals(count + 1, now + wait_s, reason, salt, _fingerprint(login, salt)))
+        self._save(AuthFailures(count + 1, now + wait_s, reason, salt, _fingerprint(login, salt)))
 
     def record_attempt(self, login: Secret, now: float) -> None:
         """Save a retry of rejected credentials as a failure in advance.
@@ -105,24 +105,26 @@ class RefusedLogin:
         """Allow one more authentication attempt immediately."""
         self._failures = self._failures and replace(self._failures, next_at=0.0)
 
-    def _save(self, failures: Refusals | None) -> None:
+    def _save(self, failures: AuthFailures | None) -> None:
         """Replace the recorded failures, in memory and on disk."""
         self._failures, self._is_counted_ahead = failures, False
         self._store.write(self._file, failures and _failures_to_json(failures))
 
 
 @method_aliases(follow="sync")
-class WorkerLogin:
+class ConnectAuthTracker:
     """A tracker that persists authentication failures at a Connect worker, so that the backoff survives a restart."""
 
-    def __init__(self, memory: Memory, address: WebAddress, login: Secret, now: float) -> None:
-        self._failure_store = RefusedLogin(
+    def __init__(self, memory: WatchStateStore, address: WebAddress, login: Secret, now: float) -> None:
+        self._failure_store = AuthFailureStore(
             memory, f"login-{hashlib.sha256(address.url.encode()).hexdigest()[:12]}"
         )
-        self._url, self._login, self._turns = address.url, login, turns_at(address)
+        self._url, self._login, self._turns = address.url, login, login_gate_for(address)
         failures = self._failure_store.failures_for(login)
         if failures is not None and failures.count > self._turns.tries.refusals:
-            self._turns.restore(failures.count, failures.wait_s(now), NotLetIn(self._unauthorized_error))
+            self._turns.restore(
+                failures.count, failures.wait_s(now), CredentialsRejectedError(self._unauthorized_error)
+            )
         self._count = self._turns.tries.refusals
 
     def sync(self, now: float) -> None:
@@ -140,23 +142,23 @@ class WorkerLogin:
         return urllib.error.HTTPError(self._url, status.value, status.phrase, Message(), io.BytesIO())
 
 
-def ended_before_login(error: Exception | None) -> bool:
+def failed_before_authentication(error: Exception | None) -> bool:
     """Return whether the connection failed at every address before any credentials were sent.
 
     A failure at the PROTOCOL step does not count, because an authentication timeout may be reported as one.
     """
-    if isinstance(error, NobodyReached):
-        return all(map(ended_before_login, error.failures))
+    if isinstance(error, AllAddressesFailedError):
+        return all(map(failed_before_authentication, error.failures))
     early = (ConnectStep.NAME, ConnectStep.CONNECT, ConnectStep.TLS)
-    return isinstance(error, ConnectFailed) and error.step in early
+    return isinstance(error, ConnectError) and error.step in early
 
 
 def _backoff_s(count: int) -> float:
     """Return the delay after a failure that follows `count` earlier ones, or inf if no retries are left."""
-    return WAITS_S[count] if count < len(WAITS_S) else inf
+    return LOGIN_BACKOFFS_S[count] if count < len(LOGIN_BACKOFFS_S) else inf
 
 
-def login_of(*securities: Security) -> Secret:
+def combined_credentials(*securities: Security) -> Secret:
     """Return one secret that covers all credentials and tunnels of these settings, for detecting changes to them."""
     return Secret(
         repr(
@@ -188,17 +190,17 @@ def _fingerprint(login: Secret, salt: bytes) -> str:
     ).hex()
 
 
-def _failures_to_json(failures: Refusals) -> object:
+def _failures_to_json(failures: AuthFailures) -> object:
     next_at = None if isinf(failures.next_at) else failures.next_at
     fields = {"count": failures.count, "next_at": next_at, "reason": failures.reason}
     return {**fields, "salt": failures.salt.hex(), "mark": failures.mark}
 
 
-def _failures_from_json(document: Any) -> Refusals | None:
+def _failures_from_json(document: Any) -> AuthFailures | None:
     if document is None:
         return None
     next_at, salt = (
         inf if document["next_at"] is None else float(document["next_at"]),
         bytes.fromhex(document["salt"]),
     )
-    return Refusals(int(document["count"]), next_at, str(document["reason"]), salt, document["mark"])
+    return AuthFailures(int(document["count"]), next_at, str(document["reason"]), salt, document["mark"])

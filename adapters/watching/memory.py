@@ -23,7 +23,7 @@ T = TypeVar("T")
 _MAX_NAME_LENGTH: Final = 200
 
 
-class Memory:
+class WatchStateStore:
     """A directory of JSON files and journals that holds a watcher's state for one cluster.
 
     Any process may read it. A writer must call `claim` first.

@@ -5,30 +5,30 @@ from __future__ import annotations
 from pathlib import Path
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.live.connect import Cluster
-from ktui.adapters.recordings.folders.places import folder_in
-from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
-from ktui.adapters.recordings.recorder import Progress
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.recordings.folders.places import cluster_directory
+from ktui.adapters.recordings.folders.writer import RecordingDirectory, RecordingRetention
+from ktui.adapters.recordings.recorder import RecorderProgress
 from ktui.adapters.recordings.session import record_into
 
 
-class Recording:
+class WatchRecorder:
     """A recorder that writes a watched cluster to its own directory under `parent`.
 
     The constructor raises ConfigError if that directory is not writable.
     """
 
-    def __init__(self, parent: Path, name: str, keeping: Keeping) -> None:
+    def __init__(self, parent: Path, name: str, keeping: RecordingRetention) -> None:
         self._name, self._keeping = name, keeping
-        self.path = folder_in(parent, name)
-        RecordingFolder(self.path, keeping).close()
+        self.path = cluster_directory(parent, name)
+        RecordingDirectory(self.path, keeping).close()
         self.failure: str | None = None
         """The reason why recording has stopped, or None while it works."""
 
-    async def run(self, cluster: Cluster) -> None:
+    async def run(self, cluster: LiveCluster) -> None:
         """Record the cluster until cancelled. This may be called again after an error."""
         try:
-            folder = RecordingFolder(self.path, self._keeping)
+            folder = RecordingDirectory(self.path, self._keeping)
         except ConfigError as error:
             self.failure = f"recording has stopped: {error}"
             raise
@@ -38,6 +38,6 @@ class Recording:
             self.failure = "recording has stopped; see the log"
             raise
 
-    def _on_progress(self, progress: Progress) -> None:
+    def _on_progress(self, progress: RecorderProgress) -> None:
         """Set or clear `failure` according to a progress report."""
         self.failure = f"recording has stopped: {progress.failed}" if progress.failed else None

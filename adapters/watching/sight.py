@@ -9,48 +9,58 @@ from collections.abc import Callable, Coroutine
 from math import inf, isinf
 from typing import Any, Final
 
-from ktui.adapters.alerts.causes import NO_ANSWER_YET
+from ktui.adapters.alerts.causes import NO_RESPONSE_YET
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.errors import ConfigError, ConnectFailed, ConnectStep, WrongCluster
+from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectStep, WrongClusterError
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.live.connect import Cluster, make_cluster
-from ktui.adapters.live.picture import ClusterPicture, PictureMaker
-from ktui.adapters.problems.book import NEWEST
+from ktui.adapters.live.connect import LiveCluster, make_cluster
+from ktui.adapters.live.picture import ClusterState, StatePublisher
+from ktui.adapters.problems.book import LATEST_CHANGES
 from ktui.adapters.problems.limits import NO_LIMITS
-from ktui.adapters.watching.logins import RefusedLogin, WorkerLogin, ended_before_login, login_of
-from ktui.adapters.watching.memory import Memory
+from ktui.adapters.watching.logins import (
+    AuthFailureStore,
+    ConnectAuthTracker,
+    combined_credentials,
+    failed_before_authentication,
+)
+from ktui.adapters.watching.memory import WatchStateStore
 from ktui.aliases import method_aliases
 
-SILENT_S: Final = 30.0
-READ_AGAIN_S: Final = 5.0
+MAX_SILENCE_S: Final = 30.0
+RELOAD_INTERVAL_S: Final = 5.0
 """The interval between reloads of the settings after authentication fails."""
-RUN_AGAIN_S: Final = 300.0
+SLOW_RELOAD_INTERVAL_S: Final = 300.0
 """The reload interval for settings that are invalid, or whose reload may start a program."""
 _POLL_INTERVAL_S: Final = 0.1
-_EMPTY_STATE: Final = ClusterPicture()
+_EMPTY_STATE: Final = ClusterState()
 
-Beside = Callable[[Cluster], Coroutine[Any, Any, None]]
+CompanionTask = Callable[[LiveCluster], Coroutine[Any, Any, None]]
 """A coroutine function that runs alongside a cluster from its brokers' first response until it is cancelled."""
 
 
 @method_aliases(blindness="unavailable_reason", shut_out="access_error", wish="retry_now")
-class Sight:
+class ClusterSupervisor:
     """A supervisor that connects to one watched cluster and keeps its sources running.
 
     `open_target` reloads the settings on each call, and may block.
     """
 
     def __init__(
-        self, open_target: Callable[[], ConnectionConfig], memory: Memory, beside: Beside, *, with_rates: bool
+        self,
+        open_target: Callable[[], ConnectionConfig],
+        memory: WatchStateStore,
+        beside: CompanionTask,
+        *,
+        with_rates: bool,
     ) -> None:
         self._open_target = open_target
         self._store = memory
         self._companion = beside
         self._with_rates = with_rates
-        self._auth_failures = RefusedLogin(memory)
+        self._auth_failures = AuthFailureStore(memory)
         self._retry_requested = asyncio.Event()
-        self._cluster: Cluster | None = None
+        self._cluster: LiveCluster | None = None
         self._last_access_error: str | None = None
         self.limits = NO_LIMITS
         self.bad_settings: ConfigError | None = None
@@ -58,7 +68,7 @@ class Sight:
         """Set after the first attempt to load the settings."""
 
     @property
-    def picture(self) -> ClusterPicture:
+    def picture(self) -> ClusterState:
         """Return the latest cluster state, or an empty one while there is no connection."""
         return _EMPTY_STATE if self._cluster is None else self._cluster.pictures.picture
 
@@ -88,25 +98,25 @@ class Sight:
         if cluster is None:
             return self._last_access_error
         error = cluster.poll.last_error()
-        is_auth_error = isinstance(error, ConnectFailed) and error.step is ConnectStep.SASL
+        is_auth_error = isinstance(error, ConnectError) and error.step is ConnectStep.SASL
         if is_auth_error or (error is not None and cluster.login_wait_s()):
             return _with_retry_hint(str(error), cluster.login_wait_s())
-        return str(error) if isinstance(error, WrongCluster) else None
+        return str(error) if isinstance(error, WrongClusterError) else None
 
     @property
     def unavailable_reason(self) -> str | None:
         """Return the reason why there is no current cluster state, or None if the state is current."""
         cluster, state = self._cluster, self.picture
         if (access_error := self.access_error) is not None or cluster is None:
-            return access_error or NO_ANSWER_YET
-        if NEWEST in state.problems.not_known:
+            return access_error or NO_RESPONSE_YET
+        if LATEST_CHANGES in state.problems.not_known:
             return "internal error in ktui; see the log"
         if state.snapshot.is_unanswered or not state.snapshot.brokers_loaded:
             error = cluster.poll.last_error()
-            return NO_ANSWER_YET if error is None else str(error)
+            return NO_RESPONSE_YET if error is None else str(error)
         if (failure := state.snapshot.listener_fault) is not None:
             return failure.reason
-        return f"no response for more than {SILENT_S:g} s" if self.silent_s > SILENT_S else None
+        return f"no response for more than {MAX_SILENCE_S:g} s" if self.silent_s > MAX_SILENCE_S else None
 
     def retry_now(self) -> None:
         """Reload the settings and retry authentication immediately."""
@@ -135,7 +145,7 @@ class Sight:
         self.has_tried.set()
         if isinstance(cluster, ConfigError):
             self._last_access_error = str(cluster)
-            return RUN_AGAIN_S
+            return SLOW_RELOAD_INTERVAL_S
         if isinstance(cluster, Exception):
             raise cluster
         self.limits = cluster.target.limits
@@ -149,14 +159,14 @@ class Sight:
         starts_program = any(
             pool.security.reread_starts_program for pool in (cluster.pool, cluster.controllers)
         )
-        return min(wait_s, RUN_AGAIN_S if starts_program else READ_AGAIN_S)
+        return min(wait_s, SLOW_RELOAD_INTERVAL_S if starts_program else RELOAD_INTERVAL_S)
 
-    def _open_cluster(self) -> Cluster:
+    def _open_cluster(self) -> LiveCluster:
         """Load the settings and create the cluster's sources without starting them."""
-        target, publisher = self._open_target(), PictureMaker(is_beside=True)
+        target, publisher = self._open_target(), StatePublisher(is_beside=True)
         return make_cluster(target, publisher, with_rates=self._with_rates, follows_replacement=True)
 
-    async def _run_cluster(self, cluster: Cluster) -> None:
+    async def _run_cluster(self, cluster: LiveCluster) -> None:
         """Run the cluster's sources, and return if authentication fails before the brokers have ever responded.
 
         The new connections would otherwise restart their backoff from the first attempt.
@@ -164,7 +174,9 @@ class Sight:
         with_logins = (
             (address, address.login) for address in cluster.target.connect if address.login is not None
         )
-        workers = [WorkerLogin(self._store, address, login, time.time()) for address, login in with_logins]
+        workers = [
+            ConnectAuthTracker(self._store, address, login, time.time()) for address, login in with_logins
+        ]
         self._cluster, wait_s, is_connected = cluster, 0.0, False
         try:
             async with asyncio.TaskGroup() as tasks:
@@ -182,7 +194,7 @@ class Sight:
             self._last_access_error, self._cluster = self.access_error, None
             await cluster.close()
 
-    def _track_authentication(self, cluster: Cluster, before_s: float) -> float:
+    def _track_authentication(self, cluster: LiveCluster, before_s: float) -> float:
         """Record the latest authentication result and return the current backoff.
 
         A backoff that is longer than `before_s` indicates a new failure.
@@ -194,14 +206,14 @@ class Sight:
             )
         elif not wait_s and error is None and cluster.poll.state.brokers:
             self._auth_failures.record_success()
-        elif ended_before_login(error):
+        elif failed_before_authentication(error):
             self._auth_failures.undo_attempt()
         return wait_s
 
 
-def _cluster_credentials(cluster: Cluster) -> Secret:
+def _cluster_credentials(cluster: LiveCluster) -> Secret:
     """Return the combined broker and controller credentials of a cluster."""
-    return login_of(cluster.pool.security, cluster.controllers.security)
+    return combined_credentials(cluster.pool.security, cluster.controllers.security)
 
 
 def _with_retry_hint(reason: str, wait_s: float) -> str:

@@ -14,41 +14,41 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.alerts import causes
-from ktui.adapters.alerts.book import AlertBook, receipt_of
-from ktui.adapters.alerts.causes import NO_ANSWER_YET
+from ktui.adapters.alerts.book import AlertTracker, parse_receipt
+from ktui.adapters.alerts.causes import NO_RESPONSE_YET
 from ktui.adapters.alerts.model import BLIND, Alert, Sighting
 from ktui.adapters.alerts.receivers import Receiver
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.live.connect import Cluster
-from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.live.picture import ClusterState
 from ktui.adapters.live.supervision import supervise_watch
-from ktui.adapters.metrics.exporter import Exporter
-from ktui.adapters.metrics.ranges import KEPT_S
-from ktui.adapters.metrics.text import PackedPage, pack_page
-from ktui.adapters.problems.book import ProblemsView
+from ktui.adapters.metrics.exporter import MetricsExporter
+from ktui.adapters.metrics.ranges import STALE_GRACE_S
+from ktui.adapters.metrics.text import CompressedPage, compress_page
+from ktui.adapters.problems.book import ProblemsSnapshot
 from ktui.adapters.problems.limits import NO_LIMITS
-from ktui.adapters.problems.model import Kind, Severity
+from ktui.adapters.problems.model import ProblemKind, Severity
 from ktui.adapters.watching import day
 from ktui.adapters.watching.active_groups import ActiveGroups
-from ktui.adapters.watching.day import Day, State
-from ktui.adapters.watching.dispatch import Dispatch, Loaders
-from ktui.adapters.watching.health import Health
-from ktui.adapters.watching.memory import Memory
-from ktui.adapters.watching.recording import Recording
-from ktui.adapters.watching.sight import Sight
+from ktui.adapters.watching.day import HealthHistory, HealthState
+from ktui.adapters.watching.dispatch import AlertDispatcher, ReceiverLoaders
+from ktui.adapters.watching.health import WatcherHealth
+from ktui.adapters.watching.memory import WatchStateStore
+from ktui.adapters.watching.recording import WatchRecorder
+from ktui.adapters.watching.sight import ClusterSupervisor
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-BEAT_S: Final = 1.0
-ALERTS: Final = "alerts"
-RECEIPTS: Final = "receipts"
+TICK_INTERVAL_S: Final = 1.0
+ALERTS_FILE: Final = "alerts"
+RECEIPTS_JOURNAL: Final = "receipts"
 """The journal of deliveries since the alerts were last saved."""
-_UNREACHABLE_KINDS: Final = (Kind.CLUSTER_UNREACHABLE, Kind.ZOOKEEPER_UNREACHABLE)
+_UNREACHABLE_KINDS: Final = (ProblemKind.CLUSTER_UNREACHABLE, ProblemKind.ZOOKEEPER_UNREACHABLE)
 """The problems that explain why nothing else about the cluster is known."""
 
 
 @frozen
-class Orders:
+class WatchConfig:
     """The configuration of a watcher: the cluster to watch and the receivers of its alerts."""
 
     name: str
@@ -59,50 +59,52 @@ class Orders:
     """A callback for status messages about the watcher itself."""
     on_alert: Callable[[Alert], None]
     each_partition: bool = False
-    recording: Recording | None = None
-    receiver_loaders: Loaders = field(default_factory=dict)
+    recording: WatchRecorder | None = None
+    receiver_loaders: ReceiverLoaders = field(default_factory=dict)
     """The loaders of additional receivers, whose addresses are read while the watcher runs."""
 
 
 @method_aliases(beat="tick")
-class Watcher:
+class ClusterWatcher:
     """A monitor for one cluster that raises alerts, exports metrics and keeps a health history.
 
     The constructor raises ConfigError if the state directory is not writable or another watcher holds it.
     """
 
-    def __init__(self, orders: Orders) -> None:
+    def __init__(self, orders: WatchConfig) -> None:
         self.orders = orders
-        self._store = store = Memory(orders.name)
+        self._store = store = WatchStateStore(orders.name)
         self.lock = store.claim()
-        self._tracker = store.read(ALERTS, partial(AlertBook.from_document, orders.name)) or AlertBook(
-            orders.name
-        )
-        self._tracker.replay(store.read_journal(RECEIPTS, receipt_of))
+        self._tracker = store.read(
+            ALERTS_FILE, partial(AlertTracker.from_document, orders.name)
+        ) or AlertTracker(orders.name)
+        self._tracker.replay(store.read_journal(RECEIPTS_JOURNAL, parse_receipt))
         self._limits = NO_LIMITS
-        self._history = store.read(day.FILE, day.day_of) or Day()
+        self._history = store.read(day.FILE, day.parse_health_history) or HealthHistory()
         self._history_saved_at = -inf
         self._active_groups = ActiveGroups(store)
-        self.sight = Sight(
+        self.sight = ClusterSupervisor(
             orders.open_target, store, self._run_companion_tasks, with_rates=orders.recording is not None
         )
-        self.dispatch = Dispatch(
+        self.dispatch = AlertDispatcher(
             orders.receivers, orders.receiver_loaders, self._tracker, self._save_receipts, orders.say
         )
-        self._exporter: Exporter | None = None
-        self._health = Health()
-        self._cached_sightings: tuple[ProblemsView | None, list[Sighting]] = (None, [])
+        self._exporter: MetricsExporter | None = None
+        self._health = WatcherHealth()
+        self._cached_sightings: tuple[ProblemsSnapshot | None, list[Sighting]] = (None, [])
         self._unavailable_at = time.monotonic()
-        self._reported: dict[str, str | None] = {"sight": NO_ANSWER_YET}
+        self._reported: dict[str, str | None] = {"sight": NO_RESPONSE_YET}
 
-    def page(self) -> PackedPage:
+    def page(self) -> CompressedPage:
         """Return the current metrics page. This is safe to call from any thread.
 
         After a minute without a response from the cluster, the page has only the watcher's own metrics.
         """
         exporter, health = self._exporter, self._health
-        is_fresh = exporter is not None and (health.is_up or time.time() - (health.looked_at or 0.0) < KEPT_S)
-        own_samples = pack_page(health.page(), self.orders.name)
+        is_fresh = exporter is not None and (
+            health.is_up or time.time() - (health.looked_at or 0.0) < STALE_GRACE_S
+        )
+        own_samples = compress_page(health.page(), self.orders.name)
         return {**own_samples, **(exporter.current_page() if exporter is not None and is_fresh else {})}
 
     async def run(self) -> None:
@@ -111,12 +113,12 @@ class Watcher:
             tasks.create_task(self.sight.run())
             tasks.create_task(self.dispatch.run())
             while True:
-                await asyncio.sleep(BEAT_S)
+                await asyncio.sleep(TICK_INTERVAL_S)
                 self.tick(time.time())
 
-    async def _run_companion_tasks(self, cluster: Cluster) -> None:
+    async def _run_companion_tasks(self, cluster: LiveCluster) -> None:
         """Run the metrics exporter, group activity tracking and the optional recording for a connected cluster."""
-        self._exporter = Exporter(cluster, self.orders.name, each_partition=self.orders.each_partition)
+        self._exporter = MetricsExporter(cluster, self.orders.name, each_partition=self.orders.each_partition)
         cluster.groups.remember(self._active_groups.groups)
         async with asyncio.TaskGroup() as tasks:
             tasks.create_task(self._active_groups.run(lambda: cluster.pictures.picture))
@@ -138,7 +140,7 @@ class Watcher:
 
         def is_recovered(kind: str, subject: str | None) -> bool:
             hidden = self.sight.hidden_topics
-            return unavailable_reason is None and causes.is_seen_well(
+            return unavailable_reason is None and causes.is_confirmed_recovered(
                 kind, subject, picture, watched_s, hidden
             )
 
@@ -149,7 +151,7 @@ class Watcher:
             self.orders.on_alert(alert)
         if changed_alerts:
             self.dispatch.wake()
-        if unavailable_reason != NO_ANSWER_YET:
+        if unavailable_reason != NO_RESPONSE_YET:
             self._update_history(sightings, now, is_blind=unavailable_reason is not None)
         self._update_health(picture, unavailable_reason, now)
 
@@ -158,32 +160,33 @@ class Watcher:
         before, self._limits = self._limits, self.sight.limits
         return [] if before == self._limits else self._tracker.resolve_ignored(self._limits.ignores_key, now)
 
-    def _current_sightings(
-        self, picture: ClusterPicture, unavailable_reason: str | None
-    ) -> Iterator[Sighting]:
+    def _current_sightings(self, picture: ClusterState, unavailable_reason: str | None) -> Iterator[Sighting]:
         """Yield the conditions to alert on: the cluster's problems, and any gaps in the watcher's view of it."""
         if self._cached_sightings[0] is not picture.problems:
-            self._cached_sightings = picture.problems, list(causes.sightings(picture, self.orders.annotate))
+            self._cached_sightings = (
+                picture.problems,
+                list(causes.problem_sightings(picture, self.orders.annotate)),
+            )
         has_access_error = self.sight.access_error is not None
         yield from () if has_access_error else self._cached_sightings[1]
         if unavailable_reason is None:
-            gaps = list(causes.partly_blind(picture))
+            gaps = list(causes.partly_blind_sightings(picture))
         else:
             is_explained = not has_access_error and bool(picture.problems.of(*_UNREACHABLE_KINDS))
-            gaps = [replace(causes.blind(unavailable_reason), is_explained=is_explained)]
+            gaps = [replace(causes.blind_sighting(unavailable_reason), is_explained=is_explained)]
         limits = self.sight.limits
         yield from (gap for gap in gaps if not (limits.ignores_key(BLIND) or limits.ignores_key(gap.key)))
 
     def _save_alerts(self) -> None:
         """Save the alert state if it changed. This must happen before any new alert is printed or sent."""
-        if self._tracker.is_changed and self._store.write(ALERTS, self._tracker.document()):
+        if self._tracker.is_changed and self._store.write(ALERTS_FILE, self._tracker.document()):
             self._tracker.is_changed = False
-            self._store.delete_journal(RECEIPTS)
+            self._store.delete_journal(RECEIPTS_JOURNAL)
 
     def _save_receipts(self) -> None:
         """Append new deliveries to the journal. Rewriting the alert state for each one would take quadratic time."""
         receipts, self._tracker.receipts = self._tracker.receipts, []
-        if receipts and not self._store.append(RECEIPTS, receipts):
+        if receipts and not self._store.append(RECEIPTS_JOURNAL, receipts):
             # the next tick saves them with the alerts, or reports why it cannot
             self._tracker.is_changed = True
 
@@ -198,11 +201,16 @@ class Watcher:
         relevant = (problem for problem in problems if is_blind or problem.kind != BLIND)
         worst = min(relevant, key=lambda problem: problem.severity is not Severity.RED, default=None)
         has_gap = any(problem.kind == BLIND for problem in sightings) or self._has_gap_without_alert()
-        quiet_state = State.PARTLY_KNOWN if has_gap else State.WELL
-        state = State.BLIND if is_blind else quiet_state if worst is None else State(worst.severity)
+        quiet_state = HealthState.PARTLY_KNOWN if has_gap else HealthState.WELL
+        state = (
+            HealthState.BLIND if is_blind else quiet_state if worst is None else HealthState(worst.severity)
+        )
         details = () if worst is None else (worst.key, worst.annotations.get("summary"))
         self._history = self._history.with_observation(now, state, *details)
-        if self._history.stretches[-1].since == now or not 0 <= now - self._history_saved_at < day.WRITTEN_S:
+        if (
+            self._history.stretches[-1].since == now
+            or not 0 <= now - self._history_saved_at < day.SAVE_INTERVAL_S
+        ):
             self._history_saved_at = now
             self._store.write(day.FILE, self._history.document())
 
@@ -211,11 +219,11 @@ class Watcher:
         gaps = set(self.sight.picture.problems.not_known).difference(*causes.PARTS.values())
         return bool(gaps) and not self._limits.ignores_key(BLIND)
 
-    def _update_health(self, picture: ClusterPicture, unavailable_reason: str | None, now: float) -> None:
+    def _update_health(self, picture: ClusterState, unavailable_reason: str | None, now: float) -> None:
         """Update the watcher's health metrics, and report when outages and write failures begin or end."""
         recording, is_up = self.orders.recording, unavailable_reason is None
         failures = {"memory": self._store.failure, **({"recording": recording.failure} if recording else {})}
-        self._health = Health(
+        self._health = WatcherHealth(
             is_up,
             now - self.sight.silent_s if is_up else self._health.looked_at,
             () if self.sight.access_error else picture.problems.problems,
@@ -235,5 +243,5 @@ class Watcher:
         before, self._reported[component] = self._reported.get(component), problem
         if problem is None and before is not None:
             self.orders.say(recovery_message)
-        elif problem is not None and problem != before and before in (None, NO_ANSWER_YET):
+        elif problem is not None and problem != before and before in (None, NO_RESPONSE_YET):
             self.orders.say(problem)

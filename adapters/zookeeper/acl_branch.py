@@ -11,10 +11,10 @@ from collections.abc import Iterable
 from typing import Any, ClassVar, Final
 
 from ktui.adapters.cluster.events import AclsChanged, ClusterEvent
-from ktui.adapters.zookeeper.branch import Branch, Names
+from ktui.adapters.zookeeper.branch import Branch, ListChildren
 from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode
-from ktui.adapters.zookeeper.decode import UnreadableNode, object_of
-from ktui.adapters.zookeeper.fault_report import stamp
+from ktui.adapters.zookeeper.decode import UnreadableNodeError, parse_json_object
+from ktui.adapters.zookeeper.fault_report import zookeeper_stamp
 
 ACL: Final = "/kafka-acl"
 EXTENDED_ACL: Final = "/kafka-acl-extended"
@@ -35,7 +35,7 @@ class AclBranch(Branch):
         """Return whether `path` is the ACL znode of a resource."""
         return _parse_resource(path) is not None
 
-    async def paths(self, names: Names) -> list[str]:
+    async def paths(self, names: ListChildren) -> list[str]:
         """Return the paths of all ACL znodes, for every pattern type and resource type."""
         directories = [f"{ACL}/{resource_type}" for resource_type in await names(ACL)]
         for pattern in await names(EXTENDED_ACL):
@@ -59,7 +59,7 @@ class AclBranch(Branch):
         if node.error != NO_NODE:
             try:
                 after = frozenset(_format_acls(node.data, path, resource))
-            except UnreadableNode:
+            except UnreadableNodeError:
                 self._acls_by_path[path] = before
                 raise
             self._acls_by_path[path] = after
@@ -67,7 +67,7 @@ class AclBranch(Branch):
             return []
         zxid = node.mzxid if node.mzxid >= 0 else None
         added, removed = sorted(after - before), sorted(before - after)
-        return [AclsChanged(stamp(node.written_at, zxid), added, removed)]
+        return [AclsChanged(zookeeper_stamp(node.written_at, zxid), added, removed)]
 
 
 def _parse_resource(path: str) -> str | None:
@@ -84,13 +84,13 @@ def _parse_resource(path: str) -> str | None:
 
 
 def _format_acls(data: bytes, path: str, resource: str) -> Iterable[str]:
-    """Yield one line of text for each ACL in the data of a znode. Raises UnreadableNode if the data is invalid."""
-    acls = object_of(data, path).get("acls")
+    """Yield one line of text for each ACL in the data of a znode. Raises UnreadableNodeError if the data is invalid."""
+    acls = parse_json_object(data, path).get("acls")
     if not isinstance(acls, list):
-        raise UnreadableNode(f"{path} contains no ACLs")
+        raise UnreadableNodeError(f"{path} contains no ACLs")
     for acl in acls:
         if not isinstance(acl, dict):
-            raise UnreadableNode(f"{path} contains an invalid ACL")
+            raise UnreadableNodeError(f"{path} contains an invalid ACL")
         permission = _to_upper_snake_case(_acl_field(acl, "permissionType"))
         operation = _to_upper_snake_case(_acl_field(acl, "operation"))
         principal, host = _acl_field(acl, "principal"), _acl_field(acl, "host")

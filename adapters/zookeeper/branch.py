@@ -10,7 +10,7 @@ from ktui.adapters.cluster.events import ClusterEvent
 from ktui.adapters.zookeeper.connection.wire import ZNode
 from ktui.aliases import method_aliases
 
-Names: TypeAlias = Callable[[str], Awaitable[Iterable[str]]]
+ListChildren: TypeAlias = Callable[[str], Awaitable[Iterable[str]]]
 """A function that lists the children of a znode, and returns nothing if the znode does not exist."""
 
 
@@ -30,7 +30,7 @@ class Branch(ABC):
         """Return whether this branch reads the znode at `path`."""
 
     @abstractmethod
-    async def paths(self, names: Names) -> list[str]:
+    async def paths(self, names: ListChildren) -> list[str]:
         """Return the paths of all znodes to read, found by listing children with `names`."""
 
     @abstractmethod
@@ -41,5 +41,5 @@ class Branch(ABC):
     def update(self, path: str, node: ZNode) -> list[ClusterEvent]:
         """Store a znode that was just read, and return events for its changes.
 
-        Raises UnreadableNode if its data is invalid.
+        Raises UnreadableNodeError if its data is invalid.
         """

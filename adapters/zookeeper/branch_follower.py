@@ -10,16 +10,16 @@ from typing import Final
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
 from ktui.adapters.zookeeper.branch import Branch
 from ktui.adapters.zookeeper.connection.port import ZkSession
-from ktui.adapters.zookeeper.connection.wire import NO_AUTH, ZNode, nodes_of
-from ktui.adapters.zookeeper.decode import UnreadableNode
-from ktui.adapters.zookeeper.fault_report import SourceReport, listed
+from ktui.adapters.zookeeper.connection.wire import NO_AUTH, ZNode, decode_nodes
+from ktui.adapters.zookeeper.decode import UnreadableNodeError
+from ktui.adapters.zookeeper.fault_report import SourceReporter, summarize_unreadable
 
-AT_ONCE: Final = 500
+BATCH_SIZE: Final = 500
 """The number of znodes per request during a full read."""
-REST: Final = 4.0
+PAUSE_FACTOR: Final = 4.0
 """The pause after each request of a full read, as a multiple of that request's duration."""
-GATHER_S: Final = 0.02
-FORGOTTEN_S: Final = 300.0
+DEBOUNCE_S: Final = 0.02
+FULL_READ_INTERVAL_S: Final = 300.0
 """The interval between full reads on servers without recursive watches, if brokers announce no change."""
 
 
@@ -29,7 +29,7 @@ class BranchFollower:
     The znodes found by the first read are not reported as changes.
     """
 
-    def __init__(self, report: SourceReport, branch: Branch, after: asyncio.Event) -> None:
+    def __init__(self, report: SourceReporter, branch: Branch, after: asyncio.Event) -> None:
         """Create a follower that starts reading once `after` is set, so that more urgent data is read first."""
         self._report = report
         self._branch = branch
@@ -72,11 +72,11 @@ class BranchFollower:
                 reason = str(error)
             self._report.set_fault(self._branch.what, reason)
             try:
-                async with asyncio.timeout(None if self._has_tree_watch else FORGOTTEN_S):
+                async with asyncio.timeout(None if self._has_tree_watch else FULL_READ_INTERVAL_S):
                     await self._wake.wait()
             except TimeoutError:
                 self._must_read_all = True
-            await asyncio.sleep(GATHER_S)
+            await asyncio.sleep(DEBOUNCE_S)
 
     async def _read_pending(self, session: ZkSession) -> None:
         """Read the znodes that changed, after a full read if one is due.
@@ -107,17 +107,17 @@ class BranchFollower:
         paths = dict.fromkeys(await self._branch.paths(list_children))
         gone = [path for path in self._branch.known_paths() if path not in paths]
         all_paths = [*paths, *gone]
-        for start in range(0, len(all_paths), AT_ONCE):
+        for start in range(0, len(all_paths), BATCH_SIZE):
             started_at = time.monotonic()
-            await self._read_paths(session, all_paths[start : start + AT_ONCE])
-            await asyncio.sleep((time.monotonic() - started_at) * REST)
+            await self._read_paths(session, all_paths[start : start + BATCH_SIZE])
+            await asyncio.sleep((time.monotonic() - started_at) * PAUSE_FACTOR)
         self._has_read = True
 
     async def _read_paths(self, session: ZkSession, paths: list[str]) -> None:
         """Read the given znodes and apply them in the order in which they were written."""
         if not paths:
             return
-        nodes = zip(paths, nodes_of(await session.read_many(paths)), strict=True)
+        nodes = zip(paths, decode_nodes(await session.read_many(paths)), strict=True)
         for path, node in sorted(nodes, key=lambda item: item[1].mzxid):
             self._apply_node(path, node)
 
@@ -129,7 +129,7 @@ class BranchFollower:
             return
         try:
             events = self._branch.update(path, node)
-        except UnreadableNode as error:
+        except UnreadableNodeError as error:
             self._unreadable[path] = str(error)
             return
         if events and self._has_read:
@@ -139,4 +139,4 @@ class BranchFollower:
         """Return a message about hidden or unreadable znodes, or None if there are none."""
         if self._hidden:
             return f"changes cannot be tracked because a ZooKeeper ACL hides {', '.join(self._hidden)}"
-        return listed(self._unreadable, "nodes")
+        return summarize_unreadable(self._unreadable, "nodes")

@@ -8,25 +8,30 @@ from typing import Final
 from ktui.adapters.client.connections.blocking.guard import Registrations
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AuthorizationError, ConnectStep, NoResponseError, ZooKeeperFailed
+from ktui.adapters.common.errors import (
+    AuthorizationError,
+    ConnectStep,
+    NoResponseError,
+    ZooKeeperConnectError,
+)
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.port import OpenSession, SessionState, ZkSession
 from ktui.adapters.zookeeper.connection.session import KazooSession
-from ktui.adapters.zookeeper.connection.wire import nodes_of
+from ktui.adapters.zookeeper.connection.wire import decode_nodes
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from ktui.adapters.zookeeper.decode import (
     BROKER_IDS,
     CLUSTER_ID,
     CONTROLLER,
-    UnreadableNode,
-    cluster_id_of,
-    controller_of,
+    UnreadableNodeError,
+    parse_cluster_id,
+    parse_controller,
 )
-from ktui.adapters.zookeeper.registered_brokers import broker_of
+from ktui.adapters.zookeeper.registered_brokers import parse_broker_registration
 from ktui.frozen import frozen
 
-LOOK_S: Final = 0.02
-ROUNDS: Final = 2
+POLL_INTERVAL_S: Final = 0.02
+MAX_CONNECT_ROUNDS: Final = 2
 """The number of times that all addresses may fail before a lookup gives up."""
 
 
@@ -40,7 +45,7 @@ class FoundCluster:
     mode: Mode
 
 
-async def look_up(
+async def look_up_cluster(
     ensemble: Ensemble,
     config: ZkConfig = NO_ZK_CONFIG,
     *,
@@ -50,7 +55,7 @@ async def look_up(
 ) -> FoundCluster:
     """Read the cluster's ID, broker addresses and mode, using a temporary session.
 
-    Raises ZooKeeperFailed with the address, the step that failed and the reason.
+    Raises ZooKeeperConnectError with the address, the step that failed and the reason.
     """
     session = open_session(ensemble, config, lambda state: None, lambda path: None)
     session.start()
@@ -60,7 +65,7 @@ async def look_up(
     except TimeoutError:
         raise session.failure or session.timeout_error() from None
     except AuthorizationError as error:
-        raise ZooKeeperFailed(str(ensemble), ConnectStep.PERMISSION, str(error)) from error
+        raise ZooKeeperConnectError(str(ensemble), ConnectStep.PERMISSION, str(error)) from error
     finally:
         await session.close()
 
@@ -70,8 +75,8 @@ async def read_registrations(session: ZkSession) -> Registrations:
     await _wait_until_connected(session)
     try:
         node, ids = await session.get(CLUSTER_ID), await session.children(BROKER_IDS)
-        cluster_id = cluster_id_of(node.data) if node else None
-    except (AuthorizationError, UnreadableNode):
+        cluster_id = parse_cluster_id(node.data) if node else None
+    except (AuthorizationError, UnreadableNodeError):
         return Registrations(None, None)
     return Registrations(cluster_id, frozenset(int(broker) for broker in ids or () if broker.isdecimal()))
 
@@ -83,37 +88,39 @@ async def _read_cluster_with_retry(session: ZkSession, ensemble: Ensemble, proto
         try:
             return await _read_cluster(session, ensemble, protocol)
         except NoResponseError:
-            await asyncio.sleep(LOOK_S)
+            await asyncio.sleep(POLL_INTERVAL_S)
 
 
 async def _wait_until_connected(session: ZkSession) -> None:
     """Wait for the session to connect. Raises its failure if it has ended or all addresses keep failing."""
     while session.state is not SessionState.CONNECTED:
         failure = session.failure
-        if failure and (session.failed_rounds >= ROUNDS or session.state is SessionState.ENDED):
+        if failure and (session.failed_rounds >= MAX_CONNECT_ROUNDS or session.state is SessionState.ENDED):
             raise failure
-        await asyncio.sleep(LOOK_S)
+        await asyncio.sleep(POLL_INTERVAL_S)
 
 
 async def _read_cluster(session: ZkSession, ensemble: Ensemble, protocol: str) -> FoundCluster:
-    """Read the cluster's ID, broker addresses and mode. Raises ZooKeeperFailed if no cluster is registered."""
+    """Read the cluster's ID, broker addresses and mode. Raises ZooKeeperConnectError if no cluster is registered."""
     ids = await session.children(BROKER_IDS)
     if ids is None:
         reason = f"no Kafka cluster found ({BROKER_IDS} does not exist); check the chroot"
-        raise ZooKeeperFailed(str(ensemble), ConnectStep.PROTOCOL, reason)
+        raise ZooKeeperConnectError(str(ensemble), ConnectStep.PROTOCOL, reason)
     node, controller = await session.get(CLUSTER_ID), await session.get(CONTROLLER)
     broker_ids = sorted(int(broker) for broker in ids if broker.isdecimal())
-    nodes = nodes_of(await session.read_many([f"{BROKER_IDS}/{broker}" for broker in broker_ids]))
+    nodes = decode_nodes(await session.read_many([f"{BROKER_IDS}/{broker}" for broker in broker_ids]))
     addresses: list[Address] = []
     for broker, registration in zip(broker_ids, nodes, strict=True):
         try:
-            address = broker_of(broker, registration.data, registration.czxid).address(protocol)
-        except UnreadableNode:
+            address = parse_broker_registration(broker, registration.data, registration.czxid).address(
+                protocol
+            )
+        except UnreadableNodeError:
             continue  # The broker has left or its znode is corrupt. The other brokers are enough.
         addresses += [address] if address else []
-    is_kraft = controller is not None and controller_of(controller.data).is_kraft
+    is_kraft = controller is not None and parse_controller(controller.data).is_kraft
     return FoundCluster(
-        cluster_id_of(node.data) if node else None,
+        parse_cluster_id(node.data) if node else None,
         tuple(addresses),
         Mode.MIGRATING if is_kraft else Mode.ZOOKEEPER,
     )

@@ -10,11 +10,11 @@ from typing import ClassVar, Final
 from urllib.parse import unquote
 
 from ktui.adapters.cluster.events import ClusterEvent, ConfigsChanged
-from ktui.adapters.cluster.redaction import is_sensitive, shown_value
-from ktui.adapters.zookeeper.branch import Branch, Names
+from ktui.adapters.cluster.redaction import is_sensitive, redact_value
+from ktui.adapters.zookeeper.branch import Branch, ListChildren
 from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode
-from ktui.adapters.zookeeper.decode import CONFIG, CONFIG_CHANGES, DEFAULT_ENTITY, config_of
-from ktui.adapters.zookeeper.fault_report import stamp
+from ktui.adapters.zookeeper.decode import CONFIG, CONFIG_CHANGES, DEFAULT_ENTITY, parse_config_overrides
+from ktui.adapters.zookeeper.fault_report import zookeeper_stamp
 
 _RESOURCE_TYPES: Final = {
     "topics": "topic", "brokers": "broker", "users": "user", "clients": "client-id", "ips": "ip",
@@ -39,7 +39,7 @@ class ConfigBranch(Branch):
         """Return whether `path` is the config znode of an entity."""
         return _parse_resource(path) is not None
 
-    async def paths(self, names: Names) -> list[str]:
+    async def paths(self, names: ListChildren) -> list[str]:
         """Return the paths of all config znodes except those of a user's clients, which are found when they change."""
         found: list[str] = []
         for directory in _RESOURCE_TYPES:
@@ -61,13 +61,13 @@ class ConfigBranch(Branch):
             is_topic = resource[0] == "topic"  # A topic's configs are deleted with it.
             return [] if is_topic else _change_events(resource, node, dict.fromkeys(before))
         # A user znode that was created only for the quotas of one of its clients has no data.
-        config = config_of(node.data, path) if node.data or node.error else {}
+        config = parse_config_overrides(node.data, path) if node.data or node.error else {}
         after = {
             name: _hash_if_sensitive(resource[0], name, value) for name, value in config.items()
         } or _NO_OVERRIDES
         self._overrides[path] = after
         changes: dict[str, str | None] = {
-            name: shown_value(resource[0], name, config[name])
+            name: redact_value(resource[0], name, config[name])
             for name, value in after.items()
             if before.get(name) != value
         }
@@ -82,7 +82,7 @@ def _change_events(
     if not changes:
         return []
     zxid = node.mzxid if node.mzxid >= 0 else None
-    return [ConfigsChanged(stamp(node.written_at, zxid), *resource, changes)]
+    return [ConfigsChanged(zookeeper_stamp(node.written_at, zxid), *resource, changes)]
 
 
 def _hash_if_sensitive(resource_type: str, name: str, value: str) -> str:

@@ -1,6 +1,6 @@
 """Pure parsers for Kafka's small znodes. They ignore unknown keys and accept a missing version.
 
-Source: Kafka's `kafka/zk/ZkData.scala`, 0.10 to 3.9. The parsers raise `UnreadableNode` for invalid data, so
+Source: Kafka's `kafka/zk/ZkData.scala`, 0.10 to 3.9. The parsers raise `UnreadableNodeError` for invalid data, so
 that a corrupt znode is never mistaken for a missing one.
 """
 
@@ -32,7 +32,7 @@ _raw_decode: Final = json.JSONDecoder().raw_decode
 """The core of `json.loads` without its input checks, which take a third of its time for a topic."""
 
 
-class UnreadableNode(ProtocolError):
+class UnreadableNodeError(ProtocolError):
     """Raised when a znode does not contain the data that Kafka writes there."""
 
 
@@ -65,78 +65,78 @@ class MigrationNode:
     """The last offset that was copied, or -1 if nothing has been copied yet."""
 
 
-def object_of(data: bytes, path: str) -> dict[str, Any]:
-    """Parse a znode's data as a JSON object. Raises UnreadableNode if it is not one."""
+def parse_json_object(data: bytes, path: str) -> dict[str, Any]:
+    """Parse a znode's data as a JSON object. Raises UnreadableNodeError if it is not one."""
     try:
         text = data.decode()
         value, end = _raw_decode(text) if text.startswith("{") else (None, -1)
         if end != len(text):  # There is surrounding whitespace or other text.
             value = json.loads(text)
     except (ValueError, RecursionError) as error:
-        raise UnreadableNode(f"{path} does not contain valid JSON") from error
+        raise UnreadableNodeError(f"{path} does not contain valid JSON") from error
     if not isinstance(value, dict):
-        raise UnreadableNode(f"{path} does not contain a JSON object")
+        raise UnreadableNodeError(f"{path} does not contain a JSON object")
     return value
 
 
-def integer(value: object, path: str, key: str) -> int:
+def parse_integer(value: object, path: str, key: str) -> int:
     """Return a JSON value as an integer. Old Kafka versions write numbers as strings.
 
-    Raises UnreadableNode, naming `path` and `key`, if the value is not a number.
+    Raises UnreadableNodeError, naming `path` and `key`, if the value is not a number.
     """
     if isinstance(value, bool) or not isinstance(value, int | str):
-        raise UnreadableNode(f"{path}: {key} is not a number")
+        raise UnreadableNodeError(f"{path}: {key} is not a number")
     try:
         return int(value)
     except ValueError as error:
-        raise UnreadableNode(f"{path}: {key} is not a number") from error
+        raise UnreadableNodeError(f"{path}: {key} is not a number") from error
 
 
-def cluster_id_of(data: bytes) -> str:
+def parse_cluster_id(data: bytes) -> str:
     """Return the cluster ID from the data of `/cluster/id`."""
-    value = object_of(data, CLUSTER_ID).get("id")
+    value = parse_json_object(data, CLUSTER_ID).get("id")
     if not isinstance(value, str):
-        raise UnreadableNode(f"{CLUSTER_ID} has no id")
+        raise UnreadableNodeError(f"{CLUSTER_ID} has no id")
     return value
 
 
-def controller_of(data: bytes) -> ControllerNode:
+def parse_controller(data: bytes) -> ControllerNode:
     """Parse the data of `/controller`, in version 1 or in version 2 (Kafka 3.4), which adds the KRaft epoch."""
-    document = object_of(data, CONTROLLER)
+    document = parse_json_object(data, CONTROLLER)
     kraft_epoch = document.get("kraftControllerEpoch")
     return ControllerNode(
-        integer(document.get("brokerid"), CONTROLLER, "brokerid"),
-        -1 if kraft_epoch is None else integer(kraft_epoch, CONTROLLER, "kraftControllerEpoch"),
+        parse_integer(document.get("brokerid"), CONTROLLER, "brokerid"),
+        -1 if kraft_epoch is None else parse_integer(kraft_epoch, CONTROLLER, "kraftControllerEpoch"),
     )
 
 
-def controller_epoch_of(data: bytes) -> int:
+def parse_controller_epoch(data: bytes) -> int:
     """Parse the decimal number in `/controller_epoch`."""
-    return integer(data.decode("ascii", "replace"), CONTROLLER_EPOCH, "epoch")
+    return parse_integer(data.decode("ascii", "replace"), CONTROLLER_EPOCH, "epoch")
 
 
-def feature_of(data: bytes) -> FeatureNode:
+def parse_feature_node(data: bytes) -> FeatureNode:
     """Parse the data of `/feature`, in version 1 or 2."""
-    document = object_of(data, FEATURE)
+    document = parse_json_object(data, FEATURE)
     features = document.get("features")
     levels = {
-        name: integer(level.get("max_version_level"), FEATURE, name)
+        name: parse_integer(level.get("max_version_level"), FEATURE, name)
         for name, level in (features.items() if isinstance(features, dict) else ())
         if isinstance(level, dict)
     }
     return FeatureNode(document.get("status") == 1, levels)
 
 
-def migration_of(data: bytes) -> MigrationNode:
+def parse_migration_node(data: bytes) -> MigrationNode:
     """Parse the data of `/migration`."""
-    document = object_of(data, MIGRATION)
+    document = parse_json_object(data, MIGRATION)
     return MigrationNode(
-        integer(document.get("kraft_controller_id", -1), MIGRATION, "kraft_controller_id"),
-        integer(document.get("kraft_metadata_offset", -1), MIGRATION, "kraft_metadata_offset"),
+        parse_integer(document.get("kraft_controller_id", -1), MIGRATION, "kraft_controller_id"),
+        parse_integer(document.get("kraft_metadata_offset", -1), MIGRATION, "kraft_metadata_offset"),
     )
 
 
-def topic_id_of(text: object) -> bytes | None:
+def parse_topic_id(text: object) -> bytes | None:
     """Decode a 22-character base64url topic ID to its 16 bytes, or return None if it is invalid."""
     if not isinstance(text, str):
         return None
@@ -147,9 +147,9 @@ def topic_id_of(text: object) -> bytes | None:
     return decoded if len(decoded) == TOPIC_ID_BYTES else None
 
 
-def config_of(data: bytes, path: str) -> dict[str, str]:
+def parse_config_overrides(data: bytes, path: str) -> dict[str, str]:
     """Return the config overrides in the data of a znode below `/config`."""
-    document = object_of(data, path).get("config", {})
+    document = parse_json_object(data, path).get("config", {})
     if not isinstance(document, dict):
-        raise UnreadableNode(f"{path} has no config")
+        raise UnreadableNodeError(f"{path} has no config")
     return {str(key): str(value) for key, value in document.items()}

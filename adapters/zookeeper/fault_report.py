@@ -5,22 +5,22 @@ from __future__ import annotations
 import time
 
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp
-from ktui.adapters.cluster.source import Sink
+from ktui.adapters.cluster.source import EventSink
 from ktui.aliases import method_aliases
 
 WHERE = "zookeeper"
 
 
-def stamp(happened_at: float | None = None, position: int | None = None) -> Stamp:
+def zookeeper_stamp(happened_at: float | None = None, position: int | None = None) -> Stamp:
     """Return a stamp for an event observed in ZooKeeper now, with the znode's write time and zxid if known."""
     return Stamp(SourceName.ZOOKEEPER, time.time(), happened_at, position)
 
 
 @method_aliases(fault="set_fault", tell="emit")
-class SourceReport:
+class SourceReporter:
     """A wrapper around the event sink that tracks open faults and reports a fault only when it changes."""
 
-    def __init__(self, sink: Sink) -> None:
+    def __init__(self, sink: EventSink) -> None:
         self._sink = sink
         self._reasons: dict[str, str] = {}
 
@@ -36,14 +36,14 @@ class SourceReport:
             del self._reasons[what]
         else:
             self._reasons[what] = reason
-        self._sink([SourceState(stamp(), what, WHERE, reason, blocks)])
+        self._sink([SourceState(zookeeper_stamp(), what, WHERE, reason, blocks)])
 
     def reason(self, what: str) -> str | None:
         """Return the reason for the open fault of the part `what`, or None if it has none."""
         return self._reasons.get(what)
 
 
-def listed(reasons: dict[str, str], what: str) -> str | None:
+def summarize_unreadable(reasons: dict[str, str], what: str) -> str | None:
     """Return a message with the number of unreadable items and the first three reasons, or None if there are none."""
     if not reasons:
         return None

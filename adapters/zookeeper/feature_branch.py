@@ -6,10 +6,10 @@ from collections.abc import Iterable, Mapping
 from typing import ClassVar
 
 from ktui.adapters.cluster.events import ClusterEvent, FeaturesChanged
-from ktui.adapters.zookeeper.branch import Branch, Names
+from ktui.adapters.zookeeper.branch import Branch, ListChildren
 from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode
-from ktui.adapters.zookeeper.decode import FEATURE, feature_of
-from ktui.adapters.zookeeper.fault_report import stamp
+from ktui.adapters.zookeeper.decode import FEATURE, parse_feature_node
+from ktui.adapters.zookeeper.fault_report import zookeeper_stamp
 
 
 class FeatureBranch(Branch):
@@ -26,7 +26,7 @@ class FeatureBranch(Branch):
         """Return whether `path` is `/feature`."""
         return path == FEATURE
 
-    async def paths(self, names: Names) -> list[str]:
+    async def paths(self, names: ListChildren) -> list[str]:
         """Return the only path of this branch, `/feature`."""
         return [FEATURE]
 
@@ -38,10 +38,10 @@ class FeatureBranch(Branch):
         """Store the feature levels, and return an event for any that changed. A removed feature has level 0."""
         before, after = self._levels, dict[str, int]()
         if node.error != NO_NODE:
-            feature = feature_of(node.data)
+            feature = parse_feature_node(node.data)
             after = dict(feature.levels) if feature.is_enabled else {}
         self._levels = after
         levels = {name: level for name, level in after.items() if before.get(name) != level}
         levels |= dict.fromkeys(before.keys() - after.keys(), 0)
         zxid = node.mzxid if node.mzxid >= 0 else None
-        return [FeaturesChanged(stamp(node.written_at, zxid), levels)] if levels else []
+        return [FeaturesChanged(zookeeper_stamp(node.written_at, zxid), levels)] if levels else []

@@ -8,7 +8,7 @@ from typing import Final, TypeVar
 K = TypeVar("K")
 V = TypeVar("V")
 
-MOST: Final = 50_000
+MAX_ENTRIES: Final = 50_000
 
 
 class Interned(dict[K, V]):
@@ -21,7 +21,7 @@ class Interned(dict[K, V]):
     def __missing__(self, key: K) -> V:
         """Compute, cache and return the value for `key`."""
         value = self._make(key)
-        if len(self) >= MOST:
+        if len(self) >= MAX_ENTRIES:
             self.clear()
         self[key] = value
         return value

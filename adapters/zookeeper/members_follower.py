@@ -13,7 +13,7 @@ from ktui.adapters.cluster.model import Broker, Controller, Migration, Mode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
 from ktui.adapters.zookeeper.connection.port import ZkSession
-from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode, nodes_of
+from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode, decode_nodes
 from ktui.adapters.zookeeper.decode import (
     BROKER_IDS,
     CLUSTER_ID,
@@ -21,25 +21,25 @@ from ktui.adapters.zookeeper.decode import (
     CONTROLLER_EPOCH,
     MIGRATION,
     ControllerNode,
-    UnreadableNode,
-    cluster_id_of,
-    controller_epoch_of,
-    controller_of,
-    migration_of,
+    UnreadableNodeError,
+    parse_cluster_id,
+    parse_controller,
+    parse_controller_epoch,
+    parse_migration_node,
 )
-from ktui.adapters.zookeeper.fault_report import SourceReport, listed, stamp
-from ktui.adapters.zookeeper.registered_brokers import BrokerNode, broker_of
+from ktui.adapters.zookeeper.fault_report import SourceReporter, summarize_unreadable, zookeeper_stamp
+from ktui.adapters.zookeeper.registered_brokers import BrokerNode, parse_broker_registration
 from ktui.aliases import method_aliases
 
-SAFETY_S: Final = 5.0
+FULL_READ_INTERVAL_S: Final = 5.0
 """The interval between full reads. A broker that leaves and returns between two reads fires no new watch."""
 MIGRATION_S: Final = 60.0
 """The cluster counts as migrating for this long after `/migration` last advanced."""
-FIRST_S: Final = 0.5
+MAX_MEMBERS_WAIT_S: Final = 0.5
 """The longest time that partition changes wait for earlier broker changes to be reported."""
-READS: Final = 3
-MOST_FOLDERS: Final = 100
-Reader: TypeAlias = Callable[[ZkSession], Awaitable[str | None]]
+MAX_CONTROLLER_READS: Final = 3
+MAX_CHROOT_CANDIDATES: Final = 100
+PartReader: TypeAlias = Callable[[ZkSession], Awaitable[str | None]]
 """A function that reads and reports one part of the cluster. It returns a failure reason, or None on success."""
 
 
@@ -52,7 +52,11 @@ class MembersFollower:
     """
 
     def __init__(
-        self, report: SourceReport, protocol: str, on_moved: Callable[[], None], on_whole: Callable[[], None]
+        self,
+        report: SourceReporter,
+        protocol: str,
+        on_moved: Callable[[], None],
+        on_whole: Callable[[], None],
     ) -> None:
         self._report = report
         self._protocol = protocol
@@ -83,7 +87,7 @@ class MembersFollower:
     async def wait_until_current(self) -> None:
         """Wait briefly until all changes signalled by watches have been read and reported."""
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(FIRST_S):
+            async with asyncio.timeout(MAX_MEMBERS_WAIT_S):
                 await self._is_current.wait()
 
     async def follow(self, session: ZkSession) -> None:
@@ -101,12 +105,12 @@ class MembersFollower:
             if not self._wake.is_set():
                 self._is_current.set()
             try:
-                async with asyncio.timeout(SAFETY_S):
+                async with asyncio.timeout(FULL_READ_INTERVAL_S):
                     await self._wake.wait()
             except TimeoutError:
                 pass
 
-    async def _read_part(self, fault_name: str, read: Reader, session: ZkSession) -> None:
+    async def _read_part(self, fault_name: str, read: PartReader, session: ZkSession) -> None:
         """Run one reader, and set or clear the named fault. NoResponseError propagates."""
         reason: str | None
         try:
@@ -128,7 +132,7 @@ class MembersFollower:
                 f"here{await _chroot_hint(session)}"
             )
         ids = sorted(int(name) for name in names if name.isdecimal())
-        nodes = nodes_of(await session.read_many([f"{BROKER_IDS}/{broker}" for broker in ids]))
+        nodes = decode_nodes(await session.read_many([f"{BROKER_IDS}/{broker}" for broker in ids]))
         previous, unreadable = self._nodes or {}, dict[str, str]()
         current: dict[int, BrokerNode] = {}
         for broker, node in zip(ids, nodes, strict=True):
@@ -136,10 +140,10 @@ class MembersFollower:
                 continue
             try:
                 current[broker] = _decode_registration(broker, node)
-            except UnreadableNode as error:
+            except UnreadableNodeError as error:
                 unreadable[str(broker)] = str(error)
                 current[broker] = previous.get(broker) or BrokerNode(broker, (), None, None, node.czxid)
-        self._report.set_fault("broker nodes", listed(unreadable, "broker nodes"))
+        self._report.set_fault("broker nodes", summarize_unreadable(unreadable, "broker nodes"))
         self._update_brokers(current)
         return None
 
@@ -166,7 +170,7 @@ class MembersFollower:
 
         Both znodes are written in one transaction, so the read is repeated until they are consistent.
         """
-        for _ in range(READS):
+        for _ in range(MAX_CONTROLLER_READS):
             before = await session.get(CONTROLLER_EPOCH, watch=True)
             node = await session.get(CONTROLLER, watch=True)
             epoch = await session.get(CONTROLLER_EPOCH)
@@ -175,8 +179,8 @@ class MembersFollower:
         previous, self._controller = (
             self._controller,
             (
-                controller_of(node.data) if node else None,
-                controller_epoch_of(epoch.data) if epoch else None,
+                parse_controller(node.data) if node else None,
+                parse_controller_epoch(epoch.data) if epoch else None,
             ),
         )
         self._controller_stamp = (node.written_at, node.mzxid) if node else (None, None)
@@ -192,12 +196,15 @@ class MembersFollower:
         node, epoch = self._controller
         if node is None:
             event = ControllerChanged(
-                stamp(), None, f"no broker holds the {CONTROLLER} znode in ZooKeeper", is_absent=True
+                zookeeper_stamp(),
+                None,
+                f"no broker holds the {CONTROLLER} znode in ZooKeeper",
+                is_absent=True,
             )
         else:
             since, _ = self._controller_stamp
             event = ControllerChanged(
-                stamp(*self._controller_stamp),
+                zookeeper_stamp(*self._controller_stamp),
                 Controller(node.broker_id, epoch, "zookeeper", self._controller_endpoint(node), since),
             )
         last_event = self._last_controller_event
@@ -221,13 +228,15 @@ class MembersFollower:
         node = await session.get(CLUSTER_ID)
         migration = await session.get(MIGRATION)
         if migration is not None:
-            self._record_migration_offset(migration_of(migration.data).metadata_offset, migration.written_at)
+            self._record_migration_offset(
+                parse_migration_node(migration.data).metadata_offset, migration.written_at
+            )
         mode = self._cluster_mode()
-        identity = (cluster_id_of(node.data) if node else None, mode, self._migration_progress(mode))
+        identity = (parse_cluster_id(node.data) if node else None, mode, self._migration_progress(mode))
         if identity != self._identity and (node is not None or self._nodes):
             self._identity = identity
             cluster_id, _, progress = identity
-            self._report.emit(ClusterIdentified(stamp(), cluster_id, mode, migration=progress))
+            self._report.emit(ClusterIdentified(zookeeper_stamp(), cluster_id, mode, migration=progress))
         return None
 
     def _record_migration_offset(self, offset: int, written_at: float | None) -> None:
@@ -277,10 +286,10 @@ class MembersFollower:
 
 
 def _decode_registration(broker: int, node: ZNode) -> BrokerNode:
-    """Decode a broker's registration znode. Raises UnreadableNode if the read failed or the data is invalid."""
+    """Decode a broker's registration znode. Raises UnreadableNodeError if the read failed or the data is invalid."""
     if node.error:
-        raise UnreadableNode(f"cannot read {BROKER_IDS}/{broker} (ZooKeeper error {node.error})")
-    return broker_of(broker, node.data, node.czxid, node.written_at)
+        raise UnreadableNodeError(f"cannot read {BROKER_IDS}/{broker} (ZooKeeper error {node.error})")
+    return parse_broker_registration(broker, node.data, node.czxid, node.written_at)
 
 
 def _broker_change_stamp(before: Mapping[int, BrokerNode], after: Mapping[int, BrokerNode]) -> Stamp:
@@ -296,8 +305,8 @@ def _broker_change_stamp(before: Mapping[int, BrokerNode], after: Mapping[int, B
     ]
     newest = max(joined, key=lambda node: node.epoch, default=None)
     if newest is None or not before.keys() <= after.keys():
-        return stamp()
-    return stamp(newest.written_at, newest.epoch)
+        return zookeeper_stamp()
+    return zookeeper_stamp(newest.written_at, newest.epoch)
 
 
 def _node_version(node: ZNode | None) -> tuple[int, int] | None:
@@ -311,9 +320,9 @@ async def _chroot_hint(session: ZkSession) -> str:
     This helps a user who forgot the chroot.
     """
     try:
-        directories = (await session.children("/") or [])[:MOST_FOLDERS]
+        directories = (await session.children("/") or [])[:MAX_CHROOT_CANDIDATES]
     except AuthorizationError:
         return ""
-    nodes = nodes_of(await session.read_many([f"/{directory}{BROKER_IDS}" for directory in directories]))
+    nodes = decode_nodes(await session.read_many([f"/{directory}{BROKER_IDS}" for directory in directories]))
     chroots = [f"/{directory}" for directory, node in zip(directories, nodes, strict=True) if not node.error]
     return f"; found a cluster under the chroot {' or '.join(chroots[:3])}" if chroots else ""

@@ -12,7 +12,7 @@ from typing import Final
 
 from ktui.adapters.cluster.model import Broker, BrokerState
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.zookeeper.decode import BROKER_IDS, integer, object_of
+from ktui.adapters.zookeeper.decode import BROKER_IDS, parse_integer, parse_json_object
 from ktui.frozen import frozen
 
 _ENDPOINT: Final = re.compile(r"([^:/]+)://\[?([0-9a-zA-Z\-_%._:]*)\]?:(-?\d+)")
@@ -74,17 +74,19 @@ class BrokerNode:
         )
 
 
-def broker_of(broker_id: int, data: bytes, czxid: int, written_at: float | None = None) -> BrokerNode:
-    """Parse the data of a broker's znode. Raises UnreadableNode, naming the path, if it is invalid."""
+def parse_broker_registration(
+    broker_id: int, data: bytes, czxid: int, written_at: float | None = None
+) -> BrokerNode:
+    """Parse the data of a broker's znode. Raises UnreadableNodeError, naming the path, if it is invalid."""
     path = f"{BROKER_IDS}/{broker_id}"
-    document = object_of(data, path)
+    document = parse_json_object(data, path)
     rack = document.get("rack")
     timestamp = document.get("timestamp")
     return BrokerNode(
         broker_id,
         _advertised_endpoints(document, path),
         rack if isinstance(rack, str) else None,
-        integer(timestamp, path, "timestamp") / 1000 if timestamp is not None else None,
+        parse_integer(timestamp, path, "timestamp") / 1000 if timestamp is not None else None,
         czxid,
         written_at,
     )
@@ -99,7 +101,7 @@ def _advertised_endpoints(document: Mapping[str, object], path: str) -> tuple[Ad
     host, port = document.get("host"), document.get("port")
     if not isinstance(host, str) or port is None:
         return ()
-    return (AdvertisedEndpoint("PLAINTEXT", "PLAINTEXT", host, integer(port, path, "port")),)
+    return (AdvertisedEndpoint("PLAINTEXT", "PLAINTEXT", host, parse_integer(port, path, "port")),)
 
 
 def _parse_listeners(

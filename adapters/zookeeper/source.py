@@ -12,8 +12,8 @@ from typing import Any, Final, NoReturn, Protocol
 
 from ktui.adapters.client.connections.blocking.guard import Registrations
 from ktui.adapters.cluster.events import Gap, SourceName
-from ktui.adapters.cluster.model import NO_ZOOKEEPER, ZOOKEEPER_IS_SILENT
-from ktui.adapters.cluster.source import Sink
+from ktui.adapters.cluster.model import NO_ZOOKEEPER, ZOOKEEPER_NOT_RESPONDING
+from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.zookeeper.acl_branch import AclBranch
 from ktui.adapters.zookeeper.branch_follower import BranchFollower
@@ -24,7 +24,7 @@ from ktui.adapters.zookeeper.connection.port import OpenSession, SessionState, Z
 from ktui.adapters.zookeeper.connection.session import KazooSession
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from ktui.adapters.zookeeper.decode import DELETE_TOPICS
-from ktui.adapters.zookeeper.fault_report import SourceReport, stamp
+from ktui.adapters.zookeeper.fault_report import SourceReporter, zookeeper_stamp
 from ktui.adapters.zookeeper.feature_branch import FeatureBranch
 from ktui.adapters.zookeeper.members_follower import MembersFollower
 from ktui.adapters.zookeeper.topics.topics_follower import TopicsFollower
@@ -33,10 +33,10 @@ from ktui.aliases import method_aliases
 CONNECTION: Final = NO_ZOOKEEPER[0]
 VALUES: Final = "values"
 """The name of the fault that is open while ZooKeeper responds but its data cannot be trusted."""
-SILENT_S: Final = 3.0
+RESPONSE_TIMEOUT_S: Final = 3.0
 """The time after which an unanswered request is reported as a fault."""
-LOOK_S: Final = 0.25
-AGAIN_S: Final = 1.0
+CHECK_INTERVAL_S: Final = 0.25
+RETRY_INTERVAL_S: Final = 1.0
 PERIOD_S: Final = 1.0
 
 
@@ -72,7 +72,7 @@ class _ConnectionGate:
 
 @method_aliases(look_at="set_visible_topics", tell_all="report_all")
 class ZooKeeperSource:
-    """A `Source` that reads cluster state from ZooKeeper. It survives dead servers, lost sessions and denied reads."""
+    """A `ClusterSource` that reads cluster state from ZooKeeper. It survives dead servers, lost sessions and denied reads."""
 
     name = SourceName.ZOOKEEPER
 
@@ -92,7 +92,7 @@ class ZooKeeperSource:
         self._open_session = open_session
         self._expected_cluster_id = expected_cluster_id
         self._session: ZkSession | None = None
-        self._report: SourceReport | None = None
+        self._report: SourceReporter | None = None
         self._followers: tuple[Follower, ...] = ()
         self._topics: TopicsFollower | None = None
         self._visible_topics: Collection[str] = ()
@@ -109,9 +109,9 @@ class ZooKeeperSource:
 
     # -- ports.Source -----------------------------------------------------------------------------------
 
-    async def run(self, sink: Sink) -> None:
+    async def run(self, sink: EventSink) -> None:
         """Send cluster events to `sink` until cancelled. Raises NoResponseError when a full reload is requested."""
-        self._report = SourceReport(sink)
+        self._report = SourceReporter(sink)
         members = MembersFollower(
             self._report, self._protocol, self._hurry_topics, lambda: self._mark_part_loaded("members")
         )
@@ -125,7 +125,7 @@ class ZooKeeperSource:
         self._restart_requested.clear()
         while not self._restart_requested.is_set():
             await self._run_session()
-            await asyncio.sleep(AGAIN_S)
+            await asyncio.sleep(RETRY_INTERVAL_S)
         raise NoResponseError("some ZooKeeper updates were lost, so all metadata is being reloaded")
 
     def set_visible_topics(self, topics: Collection[str]) -> None:
@@ -254,10 +254,10 @@ class ZooKeeperSource:
                 await asyncio.gather(task, return_exceptions=True)
             error = None if task.cancelled() else task.exception()
             if isinstance(error, NoResponseError):
-                await asyncio.sleep(LOOK_S)
+                await asyncio.sleep(CHECK_INTERVAL_S)
             elif isinstance(error, AdapterError) and self._report is not None:
                 self._report.set_fault("answers", str(error))
-                await asyncio.sleep(AGAIN_S)
+                await asyncio.sleep(RETRY_INTERVAL_S)
             elif error is not None:
                 raise error
 
@@ -266,7 +266,7 @@ class ZooKeeperSource:
         if self._topics is not None and self._expected_cluster_id() is not None:
             await self._topics.read_cluster_id(session)
         while self.wrong_cluster() is not None:  # noqa: ASYNC110 - the expected id changes without an event
-            await asyncio.sleep(LOOK_S)
+            await asyncio.sleep(CHECK_INTERVAL_S)
         await follower.follow(session)
 
     async def _monitor_session(self, session: ZkSession, gate: _ConnectionGate) -> NoReturn:
@@ -280,7 +280,7 @@ class ZooKeeperSource:
                     task.cancel()
             was_mismatched = is_mismatched
             self._update_faults(session)
-            await asyncio.sleep(LOOK_S)
+            await asyncio.sleep(CHECK_INTERVAL_S)
 
     def _hurry_topics(self) -> None:
         """Speed up the topics follower after the brokers or the controller changed."""
@@ -316,7 +316,9 @@ class ZooKeeperSource:
         self._report.set_fault("answers", None)
         if self._was_lost:
             self._was_lost = False
-            self._report.emit(Gap(stamp(), "the ZooKeeper session expired, and all metadata was reloaded"))
+            self._report.emit(
+                Gap(zookeeper_stamp(), "the ZooKeeper session expired, and all metadata was reloaded")
+            )
 
     def _update_faults(self, session: ZkSession) -> None:
         """Update the connection and stale-data faults. Both are blocking: they mark all data from this source
@@ -332,12 +334,12 @@ class ZooKeeperSource:
     def _connection_failure_reason(self, session: ZkSession) -> str | None:
         """Return why the session is disconnected or unresponsive, or None if no failure is known."""
         since = session.waiting_since()
-        is_silent = since is not None and time.monotonic() - since > SILENT_S
+        is_silent = since is not None and time.monotonic() - since > RESPONSE_TIMEOUT_S
         if session.state is SessionState.CONNECTED and not is_silent:
             return None
         failure = None if session.failure is None else str(session.failure)
         if self._has_read:
-            return f"{ZOOKEEPER_IS_SILENT}its data is stale" + (f" ({failure})" if failure else "")
+            return f"{ZOOKEEPER_NOT_RESPONDING}its data is stale" + (f" ({failure})" if failure else "")
         if failure is None and is_silent:
             return str(session.timeout_error())
         return failure

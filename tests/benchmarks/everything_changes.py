@@ -20,9 +20,9 @@ from ktui.adapters.cluster.events import (
 )
 from ktui.adapters.cluster.model import Broker, BrokerState, Controller, Mode
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.connectors.model import Connector, ConnectorsView, Task
-from ktui.adapters.groups.model import GroupDetail, GroupListed, GroupType, LagStatus
-from ktui.adapters.groups.view import GroupsView
+from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot, ConnectorTask
+from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupType, LagStatus
+from ktui.adapters.groups.view import GroupsSnapshot
 from tests.adapters.groups.test_problems import detail, part
 
 TOPICS: Final = 10_000
@@ -85,13 +85,13 @@ def log_dirs(at: float, broker: int) -> LogDirsObserved:
     return LogDirsObserved(stamp(at), broker, (), {})
 
 
-def groups(*, are_stuck: bool) -> GroupsView:
+def groups(*, are_stuck: bool) -> GroupsSnapshot:
     return groups_of({f"group-{number:04}": group(number, is_stuck=are_stuck) for number in range(GROUPS)})
 
 
-def groups_of(details: Mapping[str, GroupDetail]) -> GroupsView:
-    listed = {name: GroupListed(name, 1, GroupType.CLASSIC, "consumer", "Stable") for name in details}
-    return GroupsView(is_listed=True, listed=tuple(listed.values()), by_name=listed, details=details)
+def groups_of(details: Mapping[str, GroupDetail]) -> GroupsSnapshot:
+    listed = {name: GroupListing(name, 1, GroupType.CLASSIC, "consumer", "Stable") for name in details}
+    return GroupsSnapshot(is_listed=True, listed=tuple(listed.values()), by_name=listed, details=details)
 
 
 def group(number: int, *, is_stuck: bool) -> GroupDetail:
@@ -102,15 +102,15 @@ def group(number: int, *, is_stuck: bool) -> GroupDetail:
     return detail(f"group-{number:04}", *well)
 
 
-def connectors(*, have_failed: bool) -> ConnectorsView:
+def connectors(*, have_failed: bool) -> ConnectorsSnapshot:
     state, trace = (
         ("FAILED", "java.net.ConnectException: refused\n\tat a.b.C") if have_failed else ("RUNNING", None)
     )
-    return ConnectorsView(
+    return ConnectorsSnapshot(
         tuple(
             Connector(
                 f"connector-{number:03}", "sink", "RUNNING", "w:8083",
-                tuple(Task(task, state, "w:8083", trace, 500.0) for task in range(TASKS)),
+                tuple(ConnectorTask(task, state, "w:8083", trace, 500.0) for task in range(TASKS)),
                 group=f"group-{number:04}",
             )
             for number in range(CONNECTORS)

@@ -18,7 +18,7 @@ from ktui.widgets.charts.chart_data import ChartData, ChartSeries
 from ktui.widgets.charts.sparklines import SparkShape, rate_cell, rate_column
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import Row, TupleModel
-from ktui.widgets.text.cells import ColumnSpec, Run
+from ktui.widgets.text.cells import ColumnSpec, TextRun
 
 TOPICS: Final = 25
 RATES: Final = 2
@@ -78,7 +78,7 @@ class SparkingApp(App[None]):
             rate_cell(short_number(rates[-1]), tuple(rates), 18, shape=shape)
             for rates in self._rates[topic * RATES : (topic + 1) * RATES]
         )
-        return Row(topic, (Run(f"topic-{topic}"), *cells))
+        return Row(topic, (TextRun(f"topic-{topic}"), *cells))
 
     def _chart(self) -> ChartData:
         end = time.time()

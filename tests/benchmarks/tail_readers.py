@@ -34,10 +34,10 @@ def ktui(servers: str, topic: str) -> Told:
     from ktui.adapters.records.reading.start import LiveTail, start_tail
     from ktui.adapters.records.tail_spec import TailSpec
     from ktui.adapters.records.tail_start import EARLIEST
-    from ktui.tui.tty.terminal import favour_the_screen
+    from ktui.tui.tty.terminal import tune_for_responsiveness
     from tests.support.live import target
 
-    favour_the_screen()
+    tune_for_responsiveness()
     spec = TailSpec(
         topic,
         EARLIEST,

@@ -20,9 +20,9 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
-from ktui.adapters.live.connect import Cluster
+from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from ktui.tui.clusters.known import KnownClusters
 from ktui.tui.profiles.config import Config, read_config
 from tests.benchmarks.process_costs import core_share, resident_mb, usual_cores
@@ -87,7 +87,7 @@ def reading(servers: str, topics: list[str]) -> Iterator[None]:
 def twenty(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[str]]:
     """Their profiles."""
     sandbox = Sandbox(
-        SandboxSpec(Mode.KRAFT, tmp_path_factory.mktemp("real"), controllers=1), is_guarded=True
+        SandboxSpec(SandboxMode.KRAFT, tmp_path_factory.mktemp("real"), controllers=1), is_guarded=True
     )
     topics = [f"topic-{number:03}" for number in range(TOPICS)]
     try:
@@ -143,7 +143,7 @@ def test_what_they_cost(twenty: list[str], in_trouble: list[str], tmp_path: Path
     assert resident < MOST_MB
 
 
-async def describe(cluster: Cluster) -> None:
+async def describe(cluster: LiveCluster) -> None:
     await describe_cluster(cluster.pool.bootstrap_link(Lane.READ, timeout_s=30))
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.benchmarks.process_costs import resident_mb
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.big_cluster import FIRST_MADE_UP, BigCluster
@@ -49,7 +49,7 @@ def test_the_memory_of_the_console_ends(report: Report) -> None:
 def test_dead_connections_leave_nothing(report: Report, tmp_path: Path) -> None:
     """A real broker is killed and started anew, with all that the console asks it."""
     held_mb = []
-    sandbox = Sandbox(SandboxSpec(Mode.KRAFT, tmp_path), is_guarded=True)
+    sandbox = Sandbox(SandboxSpec(SandboxMode.KRAFT, tmp_path), is_guarded=True)
     try:
         sandbox.up()
         client = Librdkafka(sandbox.bootstrap_servers)
@@ -57,9 +57,9 @@ def test_dead_connections_leave_nothing(report: Report, tmp_path: Path) -> None:
         with Terminal(ktui("-b", sandbox.bootstrap_servers)) as terminal:
             terminal.wait_for("● OK")
             for number in range(1, KILLED + 1):
-                sandbox.inject_fault(Fault.KILL, "broker-3")
+                sandbox.inject_fault(FaultAction.KILL, "broker-3")
                 wait_until(lambda: len(client.brokers()) == 2, SERVER_PATIENCE_S, "it is gone")
-                sandbox.inject_fault(Fault.RESTART, "broker-3")
+                sandbox.inject_fault(FaultAction.RESTART, "broker-3")
                 wait_until(lambda: len(client.brokers()) == 3, SERVER_PATIENCE_S, "it is back")
                 if number % (KILLED // 3) == 0:
                     held_mb.append(resident_mb(terminal.pid))

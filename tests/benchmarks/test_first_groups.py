@@ -15,7 +15,7 @@ from kio.index import load_request_schema
 from kio.serial import entity_reader
 
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.tui.views.overview.group_panel import ASKED
+from ktui.tui.views.overview.group_panel import MAX_POLLED_GROUPS
 from tests.integration.lone_node import LoneNode, lone_node
 from tests.integration.test_missing_permission import KINDS
 from tests.support.clients.independent import Librdkafka
@@ -96,7 +96,7 @@ def test_nothing_is_asked_for_that_is_not_shown(many: LoneNode, report: Report) 
             ApiKey.LIST_GROUPS, ApiKey.DESCRIBE_GROUPS, ApiKey.CONSUMER_GROUP_DESCRIBE, ApiKey.OFFSET_FETCH
         )
         _, _, shown = first_page(many.outer)
-        first = {f"group-{number:05d}" for number in range(ASKED)}
+        first = {f"group-{number:05d}" for number in range(MAX_POLLED_GROUPS)}
         heard = [read_request(request) for request in proxy.heard]
     asked = {api: names for api, names in heard if api is not ApiKey.LIST_GROUPS}
     report("    asked for its page", ", ".join(f"{api.title} {len(names)}" for api, names in heard))

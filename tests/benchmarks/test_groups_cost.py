@@ -10,8 +10,8 @@ from typing import Final
 import pytest
 
 from ktui.adapters.groups import rounds
-from ktui.adapters.groups.rounds import ROUND_S
-from ktui.adapters.groups.watcher import GroupWatch
+from ktui.adapters.groups.rounds import MAX_CYCLE_S
+from ktui.adapters.groups.watcher import GroupPoller
 from tests.benchmarks.process_costs import usual_cores
 from tests.benchmarks.watched_groups import MadeUpCluster
 from tests.support.figures import Report
@@ -28,15 +28,15 @@ BYTES_PER_S: Final = 20_000
 async def test_a_thousand_groups_a_minute(monkeypatch: pytest.MonkeyPatch, report: Report) -> None:
     monkeypatch.setattr(rounds, "START_S", 0.0)
     cluster = MadeUpCluster(GROUPS, PARTITIONS, BROKERS)
-    watch = GroupWatch(cluster, lambda: cluster.snapshot)
+    watch = GroupPoller(cluster, lambda: cluster.snapshot)
     running = asyncio.create_task(watch.run())
-    async with asyncio.timeout(2 * ROUND_S):
+    async with asyncio.timeout(2 * MAX_CYCLE_S):
         while len(watch.view.details) < GROUPS:  # noqa: ASYNC110 - the watcher does not tell
             await asyncio.sleep(0.1)
     gc.collect()
     gc.freeze()
     began, cpu, own, moved = time.monotonic(), time.process_time(), cluster.own_s, cluster.bytes
-    await asyncio.sleep(ROUND_S)
+    await asyncio.sleep(MAX_CYCLE_S)
     seconds = time.monotonic() - began
     spent_s = time.process_time() - cpu - (cluster.own_s - own)
     share, traffic = 100 * usual_cores(spent_s) / seconds, (cluster.bytes - moved) / seconds

@@ -8,7 +8,7 @@ from typing import Final
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.benchmarks.process_costs import core_share, resident_mb
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
@@ -20,8 +20,8 @@ QUIET_S: Final = 3.0
 MEASURED_S: Final = 20.0
 CORE_PERCENT: Final = 3.0
 KINDS: Final = [
-    pytest.param(Mode.KRAFT, marks=pytest.mark.kraft, id="kraft"),
-    pytest.param(Mode.ZOOKEEPER, marks=pytest.mark.zookeeper, id="zookeeper"),
+    pytest.param(SandboxMode.KRAFT, marks=pytest.mark.kraft, id="kraft"),
+    pytest.param(SandboxMode.ZOOKEEPER, marks=pytest.mark.zookeeper, id="zookeeper"),
 ]
 
 

@@ -12,9 +12,9 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.common.garbage import collect_in_short_steps, keep_what_is_loaded
-from ktui.adapters.groups.view import Wanted
-from ktui.adapters.groups.watcher import GROUPS_S, GroupWatch
+from ktui.adapters.common.garbage import collect_with_short_pauses, freeze_loaded_objects
+from ktui.adapters.groups.view import GroupInterest
+from ktui.adapters.groups.watcher import GROUPS_INTERVAL_S, GroupPoller
 from tests.adapters.groups.large_group import NAME, LargeGroup
 from tests.benchmarks.process_costs import usual_cores
 from tests.support.figures import Report
@@ -57,22 +57,22 @@ async def test_a_large_group_in_sight(
 ) -> None:
     pieces = PieceTimes(monkeypatch)
     cluster = LargeGroup(MEMBERS, partitions, pieces)
-    watch = GroupWatch(cluster, lambda: cluster.snapshot)  # type: ignore[arg-type]
-    collect_in_short_steps()
-    keep_what_is_loaded()
+    watch = GroupPoller(cluster, lambda: cluster.snapshot)  # type: ignore[arg-type]
+    collect_with_short_pauses()
+    freeze_loaded_objects()
     await asyncio.sleep(0)
     pieces.longest_s = 0.0  # The first look counts too.
     watching = asyncio.create_task(watch.run())
-    watch.set_interest(Wanted(has_list=True, groups=frozenset({NAME})))
-    async with asyncio.timeout(30 * GROUPS_S):
+    watch.set_interest(GroupInterest(has_list=True, groups=frozenset({NAME})))
+    async with asyncio.timeout(30 * GROUPS_INTERVAL_S):
         while NAME not in watch.view.details or watch.view.details[NAME].lag is None:  # noqa: ASYNC110
             await asyncio.sleep(0.1)
     pieces.whole_s = 0.0
-    await asyncio.sleep(LOOKS * GROUPS_S)
+    await asyncio.sleep(LOOKS * GROUPS_INTERVAL_S)
     watching.cancel()
     gc.unfreeze()
     longest_ms = 1_000 * usual_cores(pieces.longest_s)
-    share = 100 * usual_cores(pieces.whole_s) / (LOOKS * GROUPS_S)
+    share = 100 * usual_cores(pieces.whole_s) / (LOOKS * GROUPS_INTERVAL_S)
     report(
         f"a group with {partitions:,} late partitions in sight",
         f"longest piece {longest_ms:.0f} ms, {share:.1f} % of a usual core",

@@ -10,9 +10,9 @@ from functools import cache
 
 import pytest
 
-from ktui.adapters.cluster.partitions import count
-from ktui.adapters.common.steps import at_once
-from ktui.adapters.metadata_log.decoding.batches import batches
+from ktui.adapters.cluster.partitions import count_partitions
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.plain_log import PlainReader
 from tests.benchmarks.log_storm import BROKERS, DEAD, LogStorm
@@ -34,7 +34,7 @@ INT = struct.Struct(">i")
 def test_decoding_beside_the_least(down: int | None, report: Report) -> None:
     log = b"".join(LogStorm(TOPICS, EACH, down=down).state())
     image = decoded(log)
-    assert sum(count(topic.table) for topic in image.state.topics.by_id.values()) == TOPICS * EACH
+    assert sum(count_partitions(topic.table) for topic in image.state.topics.by_id.values()) == TOPICS * EACH
     name = f"{TOPICS * EACH:,} partitions of the log, {'all in sync' if down is None else 'a broker is down'}"
     report(f"{name}: decoded", f"{quickest(lambda: decoded(log)):.2f} s")
     report("    only received, from a socket", f"{min(received([log]) for _ in range(RUNS)):.2f} s")
@@ -67,9 +67,9 @@ def quickest(work: Callable[[], object]) -> float:
 def decoded(log: bytes) -> MetadataImage:
     """As a follower loads it."""
     image = MetadataImage()
-    for batch in batches(log):
-        at_once(image.load_batch(batch))
-    at_once(image.state.topics.finish())
+    for batch in iter_log_batches(log):
+        run_steps_sync(image.load_batch(batch))
+    run_steps_sync(image.state.topics.finish())
     return image
 
 

@@ -9,8 +9,8 @@ from typing import Final
 import pytest
 
 from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.connectors.watch import ConnectorWatch
-from ktui.adapters.connectors.worker import Worker
+from ktui.adapters.connectors.watch import ConnectorPoller
+from ktui.adapters.connectors.worker import ConnectWorker
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.support.figures import Report
 from tests.tui.builders import small
@@ -30,8 +30,8 @@ async def test_the_first_page(state: str, report: Report) -> None:
             stub.put(f"c{number:03}", *[state] * TASKS)
         async with console(small(), size=(120, 40), first_screen="connectors") as ui:
             stub.goes_on.clear()
-            worker = Worker(parse_web_address(stub.url, ""), timeout_s=10)
-            watch = ConnectorWatch(worker, lambda view: ui.feed.give(connectors=view))
+            worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=10)
+            watch = ConnectorPoller(worker, lambda view: ui.feed.give(connectors=view))
             running = asyncio.create_task(watch.run())
             while not stub.asked:  # noqa: ASYNC110 - the stub does not tell
                 await asyncio.sleep(0.001)

@@ -16,8 +16,8 @@ import pytest
 
 from ktui.adapters.cluster.events import BrokersChanged, ClusterEvent
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui.adapters.timeline.kinds import Kind
-from ktui.tui.text.event_words import folded
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.tui.text.event_words import summarize_event_group
 from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import quantile, resident_mb
 from tests.benchmarks.screen_phases import ScreenPhases, milliseconds
@@ -42,7 +42,7 @@ CHANGES: Final = 15
 SEEN_TO_DIE: Final = 1001
 DEAD: Final = 1002
 TOLD_TO_DIE: Final = 1003
-SHRANK: Final = Kind.ISR_SHRANK
+SHRANK: Final = EventKind.ISR_SHRANK
 SESSION_S: Final = 20.0
 """A controller that makes a million partitions hears heartbeats late."""
 LOOP_LAG: Final = Path(__file__).with_name("loop_lag.py")
@@ -222,8 +222,8 @@ def test_the_cause_comes_before_what_it_caused(big: Big, report: Report) -> None
             lines = reader.wait(lambda lines: sum(line["kind"] == SHRANK for line in lines) > share, 120)[
                 start:
             ]
-    cause = next(number for number, line in enumerate(lines) if line["kind"] == Kind.BROKER_FENCED)
-    caused = [number for number, line in enumerate(lines) if line["kind"] in (SHRANK, Kind.LEADER_MOVED)]
+    cause = next(number for number, line in enumerate(lines) if line["kind"] == EventKind.BROKER_FENCED)
+    caused = [number for number, line in enumerate(lines) if line["kind"] in (SHRANK, EventKind.LEADER_MOVED)]
     report(f"{big.name}: changes told behind their cause", f"{len(caused):,}")
     assert lines[cause]["broker"] == TOLD_TO_DIE
     assert cause < min(caused)
@@ -253,8 +253,8 @@ class Storm:
     def line(self) -> str | None:
         """The story of its death in one line, once all of it is in there."""
         for story in self._live.timeline.stories:
-            if story.broker == DEAD and story.counts.get(Kind.ISR_SHRANK) == self.partitions:
-                return folded(story)
+            if story.broker == DEAD and story.counts.get(EventKind.ISR_SHRANK) == self.partitions:
+                return summarize_event_group(story)
         return None
 
     def _note(self, events: Sequence[ClusterEvent]) -> None:

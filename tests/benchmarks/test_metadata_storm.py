@@ -13,13 +13,13 @@ import pytest
 from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.garbage import collect_in_short_steps, kept
-from ktui.adapters.common.steps import at_once
-from ktui.adapters.live.reducer import Reducer
-from ktui.adapters.metadata_log.decoding.batches import batches
+from ktui.adapters.common.garbage import collect_with_short_pauses, freeze_allocations
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
-from ktui.adapters.timeline.kinds import Kind
-from ktui.tui.text.event_words import folded
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.tui.text.event_words import summarize_event_group
 from tests.benchmarks.log_storm import DEAD, LogStorm
 from tests.support.figures import Report
 
@@ -54,13 +54,13 @@ def test_a_storm_is_applied_within_a_second(
 ) -> None:
     made = LogStorm(topics, each)
     state, storm, changes = list(made.state()), list(made.storm()), made.changes
-    image, reducer, watch = MetadataImage(defaults=SETTINGS), Reducer(), Watch()
+    image, reducer, watch = MetadataImage(defaults=SETTINGS), TimelineReducer(), Watch()
     for data in state:
-        for batch in batches(data):
-            at_once(image.load_batch(batch))
+        for batch in iter_log_batches(data):
+            run_steps_sync(image.load_batch(batch))
     loaded = watch.lap()
     del state
-    whole = at_once(image.full_state_events(STAMP))
+    whole = run_steps_sync(image.full_state_events(STAMP))
     told = watch.lap()
     reducer.apply([ClusterIdentified(STAMP, "id", Mode.KRAFT), *whole])
     assert reducer.snapshot.shares[DEAD].in_sync == changes
@@ -68,22 +68,22 @@ def test_a_storm_is_applied_within_a_second(
     gc.collect()
     gc.freeze()
     thresholds = gc.get_threshold()
-    collect_in_short_steps()
+    collect_with_short_pauses()
     watch.lap()
     applied, followed = [], []
     for data in storm:
-        for batch in batches(data):
-            with kept(batch.count):
+        for batch in iter_log_batches(data):
+            with freeze_allocations(batch.count):
                 events = image.apply_batch(batch, seen_at=2.0)
             applied.append(watch.lap())
-            with kept(batch.count):
+            with freeze_allocations(batch.count):
                 reducer.apply(events)
             assert reducer.snapshot.topics.health is not None
             followed.append(watch.lap())
     gc.set_threshold(*thresholds)
     gc.unfreeze()
     (story,) = reducer.timeline.view.stories
-    assert story.counts[Kind.ISR_SHRANK] == changes
+    assert story.counts[EventKind.ISR_SHRANK] == changes
     assert reducer.snapshot.shares[DEAD].in_sync == 0
     assert reducer.snapshot.topics.health.under_replicated == changes
     name = f"{topics:,} topics x {each}, log"
@@ -95,6 +95,6 @@ def test_a_storm_is_applied_within_a_second(
         whole_cpu += cpu
         report(f"{name}: storm of {changes:,}, {what}", f"{cpu:.2f} CPU s, {wall:.2f} s")
     report(f"{name}: storm, all of it", f"{whole_cpu:.2f} CPU s", f"< {LIMIT_S:.0f} s")
-    report(f"{name}: folded", folded(story))
+    report(f"{name}: folded", summarize_event_group(story))
     if not is_told_only:
         assert whole_cpu < LIMIT_S

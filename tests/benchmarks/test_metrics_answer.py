@@ -17,13 +17,13 @@ from confluent_kafka.admin import AdminClient
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.groups.ends import LeaderRanges
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.metrics.exporter import page_of
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.metrics.exporter import build_metrics_page
 from ktui.adapters.metrics.server import MetricsServer
-from ktui.adapters.metrics.text import pack_page, without
+from ktui.adapters.metrics.text import compress_page, remove_samples
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec
-from ktui.tui.cli.watch.running import SWITCH_S
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.tui.cli.watch.running import GIL_SWITCH_INTERVAL_S
 from tests.benchmarks.process_costs import core_share, resident_mb
 from tests.integration.test_watch_metrics import commit
 from tests.support.clients.independent import Librdkafka, wait_until
@@ -74,7 +74,9 @@ def measure(port: int, what: str, report: Report, pause_s: float) -> None:
 @pytest.fixture(scope="module")
 def crowded(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sandbox]:
     """One real broker; each group is 3 records behind in each partition of one topic."""
-    sandbox = Sandbox(SandboxSpec(Mode.KRAFT, tmp_path_factory.mktemp("crowded"), 1, 1), is_guarded=True)
+    sandbox = Sandbox(
+        SandboxSpec(SandboxMode.KRAFT, tmp_path_factory.mktemp("crowded"), 1, 1), is_guarded=True
+    )
     try:
         sandbox.up()
         Librdkafka(sandbox.bootstrap_servers).create("orders", PARTITIONS)
@@ -128,22 +130,22 @@ def test_as_many_partitions_of_topics_while_the_next_page_is_written(report: Rep
         )
         for name in (topic.name for topic in snapshot.topics)
     }
-    picture = ClusterPicture(snapshot, groups=view(*map(listed, details), details=details))
+    picture = ClusterState(snapshot, groups=view(*map(listed, details), details=details))
     what, began = f"{len(keys):,} made-up partitions, {'each' if each else 'sums'}", time.process_time()
-    page, is_over = page_of(picture, ranges, 0.0, each_partition=each), threading.Event()
-    packed = pack_page(page, "large")
+    page, is_over = build_metrics_page(picture, ranges, 0.0, each_partition=each), threading.Event()
+    packed = compress_page(page, "large")
     lines = sum(text.count(b"\n") for samples in page.values() for _, text in samples)
     report(f"{what}: writing {lines:,} samples", f"{time.process_time() - began:.2f} s of a core")
     began = time.process_time()
-    without(packed, {keys[0][0]}, {keys[-1][0]})
+    remove_samples(packed, {keys[0][0]}, {keys[-1][0]})
     report(f"{what}: taking out a deleted topic and group", f"{time.process_time() - began:.2f} s of a core")
 
     def write_on() -> None:
         while not is_over.is_set():
-            pack_page(page_of(picture, ranges, 0.0, each_partition=each), "large")
+            compress_page(build_metrics_page(picture, ranges, 0.0, each_partition=each), "large")
 
     writing, switch_s = threading.Thread(target=write_on), sys.getswitchinterval()
-    sys.setswitchinterval(SWITCH_S)  # as `ktui watch` does
+    sys.setswitchinterval(GIL_SWITCH_INTERVAL_S)  # as `ktui watch` does
     with MetricsServer(Address(HOST, 0), {"large": lambda: packed}) as server:
         server.start()
         writing.start()

@@ -16,15 +16,15 @@ from aiokafka.protocol.offset import OffsetRequest_v3, OffsetResponse_v3
 from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
 from ktui.adapters.client.requests.offsets.table import EndOffsets, decode
 from ktui.adapters.client.requests.offsets.template import RepeatedResponses
-from ktui.adapters.client.requests.offsets.wire import MOST_PARTITIONS, form_of
-from ktui.adapters.common.steps import Steps, at_once
-from ktui.adapters.rates.sampling.offsets_line import Request
+from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST, offsets_format
+from ktui.adapters.common.steps import Steps, run_steps_sync
+from ktui.adapters.rates.sampling.offsets_line import LeaderOffsetsRequest
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench
 
 PARTITIONS: Final = 200_000
-REQUESTS: Final = PARTITIONS // MOST_PARTITIONS
+REQUESTS: Final = PARTITIONS // MAX_PARTITIONS_PER_REQUEST
 ROUNDS: Final = 5
 LIMIT_MS: Final = 40.0
 FASTER_THAN_AIOKAFKA: Final = 20
@@ -39,12 +39,12 @@ Topics = list[tuple[str, range]]
 def topics_of(request: int, per_topic: int) -> Topics:
     return [
         (f"topic-{request:03}-{number:05}", range(per_topic))
-        for number in range(MOST_PARTITIONS // per_topic)
+        for number in range(MAX_PARTITIONS_PER_REQUEST // per_topic)
     ]
 
 
 def answer(version: int, topics: Topics, rng: random.Random) -> bytes:
-    form = form_of(version)
+    form = offsets_format(version)
     row = struct.Struct(">" + form.fields)
     end = (7,) * form.has_epoch + (0,) * form.is_flexible
     tags = b"\0" * form.is_flexible
@@ -59,7 +59,7 @@ def answer(version: int, topics: Topics, rng: random.Random) -> bytes:
 
 
 def _count(version: int, count: int) -> bytes:
-    return uvarint_bytes(count + 1) if form_of(version).is_flexible else struct.pack(">i", count)
+    return uvarint_bytes(count + 1) if offsets_format(version).is_flexible else struct.pack(">i", count)
 
 
 def cpu_ms(work: Callable[[], object], rounds: int = ROUNDS) -> float:
@@ -93,7 +93,7 @@ class Sweep:
         self.version = version
         self.topics = [topics_of(number, per_topic) for number in range(REQUESTS)]
         self.answers = [answer(version, topics, rng) for topics in self.topics]
-        self._requests = [Request(tuple(topics)) for topics in self.topics]
+        self._requests = [LeaderOffsetsRequest(tuple(topics)) for topics in self.topics]
         self._decoders = [RepeatedResponses(version) for _ in self.topics]
 
     def run(self) -> list[EndOffsets]:
@@ -101,7 +101,7 @@ class Sweep:
         found = []
         for request, decoder, data in zip(self._requests, self._decoders, self.answers, strict=True):
             request.body(self.version)
-            found.append(at_once(decoder.decode(data)))
+            found.append(run_steps_sync(decoder.decode(data)))
         return found
 
     def by_aiokafka(self) -> None:
@@ -126,7 +126,7 @@ def test_sweep_of_200_000_partitions(per_topic: int, report: Report) -> None:
     steps = max(longest_step(decode(NEWEST, data)) for data in newest.answers)
     learning = [RepeatedResponses(NEWEST) for _ in newest.answers]
     for decoder, data in zip(learning, newest.answers, strict=True):
-        at_once(decoder.decode(data))
+        run_steps_sync(decoder.decode(data))
     steps = max(
         steps, *(longest_step(d.decode(data)) for d, data in zip(learning, newest.answers, strict=True))
     )

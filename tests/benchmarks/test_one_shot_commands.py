@@ -10,7 +10,7 @@ from confluent_kafka import Consumer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.benchmarks.targets import judge
 from tests.benchmarks.test_start import medians, seconds_of
 from tests.support.clients.independent import Librdkafka
@@ -28,7 +28,7 @@ LIMIT: Final = 4.0
 @pytest.fixture(scope="module")
 def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """Start one broker with the topics and a consumer group."""
-    spec = SandboxSpec(Mode.KRAFT, tmp_path_factory.mktemp("one-shot"), brokers=1, controllers=1)
+    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path_factory.mktemp("one-shot"), brokers=1, controllers=1)
     sandbox = Sandbox(spec, is_guarded=True)
     try:
         sandbox.up()

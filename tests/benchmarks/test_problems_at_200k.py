@@ -15,11 +15,11 @@ from typing import Any, Final
 import pytest
 
 from ktui.adapters.cluster.events import ClusterEvent, QuorumObserved
-from ktui.adapters.common.garbage import collect_in_short_steps
-from ktui.adapters.groups.view import GroupsView
-from ktui.adapters.live.picture import ClusterPicture, PictureMaker
+from ktui.adapters.common.garbage import collect_with_short_pauses
+from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.adapters.live.picture import ClusterState, StatePublisher
 from ktui.adapters.polling.topics import TopicsPoller
-from ktui.adapters.problems.model import Kind
+from ktui.adapters.problems.model import ProblemKind
 from tests.adapters.polling.poll_states import state
 from tests.benchmarks import everything_changes as made
 from tests.benchmarks.loop_pieces import LoopPieces, loop_pieces
@@ -44,7 +44,7 @@ class Watched:
     """A cluster whose answers a test gives, and the newest picture of it."""
 
     def __init__(self) -> None:
-        self.pictures = PictureMaker(lambda picture: self.changed.set(), is_beside=True)
+        self.pictures = StatePublisher(lambda picture: self.changed.set(), is_beside=True)
         self.changed = asyncio.Event()
         room, self._told = state(brokers=made.BROKERS)
         self.topics = TopicsPoller(room, lambda fresh, gone, short: None)
@@ -66,7 +66,7 @@ class Watched:
         await self.topics.poll()
         return list(self._told)
 
-    async def until(self, fact: Callable[[ClusterPicture], bool]) -> None:
+    async def until(self, fact: Callable[[ClusterState], bool]) -> None:
         while not fact(self.pictures.picture):
             self.changed.clear()
             await self.changed.wait()
@@ -75,7 +75,7 @@ class Watched:
 @asynccontextmanager
 async def loaded(raw: made.RawMetadata, pieces: LoopPieces | None = None) -> AsyncIterator[Watched]:
     thresholds = gc.get_threshold()
-    collect_in_short_steps()
+    collect_with_short_pauses()
     watched, events = Watched(), list(made.beginning(time.time()))
     groups, connectors = made.groups(are_stuck=False), made.connectors(have_failed=False)
     with loop_pieces(pieces):
@@ -105,10 +105,10 @@ async def test_everything_changes_at_once(report: Report) -> None:
             watched.pictures([made.brokers(time.time(), made.DEAD), *events])
             watched.pictures.take_groups(stuck)
             watched.pictures.take_connectors(failed)
-            await watched.until(lambda picture: bool(picture.problems.of(Kind.BROKER_MISSING)))
+            await watched.until(lambda picture: bool(picture.problems.of(ProblemKind.BROKER_MISSING)))
             took_s = time.process_time() - began - read_s
         wrong = watched.pictures.picture.problems
-    assert [len(wrong.of(kind)) for kind in (Kind.BROKER_MISSING, Kind.GROUP_STUCK, Kind.TASK_FAILED)] == [
+    assert [len(wrong.of(kind)) for kind in (ProblemKind.BROKER_MISSING, ProblemKind.GROUP_STUCK, ProblemKind.TASK_FAILED)] == [
         1, made.GROUPS, made.CONNECTORS,
     ]  # fmt: skip
     for what, pieces in (("first load", at_first), ("all changes", later)):
@@ -135,7 +135,7 @@ async def test_nothing_changes_while_a_broker_is_down(report: Report) -> None:
     details = dict(made.groups(are_stuck=False).details)
     async with loaded(made.metadata(made.DEAD)) as watched:
         watched.pictures([made.brokers(time.time(), made.DEAD)])
-        await watched.until(lambda picture: bool(picture.problems.of(Kind.BROKER_MISSING)))
+        await watched.until(lambda picture: bool(picture.problems.of(ProblemKind.BROKER_MISSING)))
         watched.judging_s, began = 0.0, time.monotonic()
         for second in range(SECONDS):
             events: list[ClusterEvent] = [
@@ -146,7 +146,7 @@ async def test_nothing_changes_while_a_broker_is_down(report: Report) -> None:
             details |= {
                 f"group-{n:04}": made.group(n, is_stuck=False) for n in range(second, second + A_SECOND)
             }
-            view: GroupsView = made.groups_of(dict(details))
+            view: GroupsSnapshot = made.groups_of(dict(details))
             watched.pictures.take_groups(view)
             await asyncio.sleep(1.0)
         share = 100 * usual_cores(watched.judging_s) / (time.monotonic() - began)
@@ -166,7 +166,7 @@ async def test_the_screen_takes_it(report: Report) -> None:
         events = await watched.read(made.metadata(made.DEAD))
         watched.pictures([made.brokers(time.time(), made.DEAD), *events])
         watched.pictures.take_groups(made.groups(are_stuck=True))
-        await watched.until(lambda picture: len(picture.problems.of(Kind.GROUP_STUCK)) == made.GROUPS)
+        await watched.until(lambda picture: len(picture.problems.of(ProblemKind.GROUP_STUCK)) == made.GROUPS)
         for screen in SCREENS:
             async with console(size=(140, 45), first_screen=screen) as ui:
                 assert ui.feed.on_picture is not None

@@ -17,9 +17,9 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.primitive_types import uvarint, uvarint_bytes
-from ktui.adapters.client.requests.offsets.wire import API_KEY, form_of
+from ktui.adapters.client.requests.offsets.wire import API_KEY, offsets_format
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui.adapters.cluster.partitions import table_of
+from ktui.adapters.cluster.partitions import build_table
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.polling.poller import PollState
@@ -57,7 +57,7 @@ class MadeUpLeader:
         return answer
 
     def _answer(self, body: bytes) -> bytes:
-        row = struct.Struct(">" + form_of(VERSION).fields)
+        row = struct.Struct(">" + offsets_format(VERSION).fields)
         topics, at = uvarint(body, 5)
         parts = [bytes(4), uvarint_bytes(topics)]
         for _ in range(topics - 1):
@@ -103,7 +103,7 @@ def cluster(partitions: int, per_topic: int, brokers: int) -> ClusterSnapshot:
             f"some.topic-{number:06}",
             None,
             False,
-            table_of(partition(index, rng.randrange(brokers)) for index in range(per_topic)),
+            build_table(partition(index, rng.randrange(brokers)) for index in range(per_topic)),
         )
         for number in range(partitions // per_topic)
     ]

@@ -17,9 +17,9 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.rates.sampling import measure
-from ktui.adapters.rates.sampling.measure import Measured, measure_rates
+from ktui.adapters.rates.sampling.measure import ThroughputMeasurement, measure_rates
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.support.clients.steady_producer import SteadyProducers
 from tests.support.figures import Report
 from tests.support.live import target
@@ -37,7 +37,7 @@ EXACT_FROM: Final = 1_000.0
 @pytest.fixture(scope="module")
 def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """One broker with a topic for each rate, whose records carry the time at which it took them."""
-    spec = SandboxSpec(Mode.KRAFT, tmp_path_factory.mktemp("rates"), brokers=1, controllers=1)
+    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path_factory.mktemp("rates"), brokers=1, controllers=1)
     sandbox = Sandbox(spec, is_guarded=True)
     try:
         sandbox.up()
@@ -64,7 +64,7 @@ def busy() -> Iterator[None]:
             burner.wait()
 
 
-async def measured(servers: str) -> Measured:
+async def measured(servers: str) -> ThroughputMeasurement:
     async with open_cluster(target(servers), with_log_dirs=True) as cluster:
         return await measure_rates(cluster.pool, await cluster.snapshot(), MEASURED_S)
 

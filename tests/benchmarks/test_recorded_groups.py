@@ -10,7 +10,7 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.live.picture import ClusterState
 from ktui.adapters.recordings.documents import SourceHealth
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
@@ -36,7 +36,7 @@ def test_an_hour_of_a_hundred_thousand_partitions_of_groups(tmp_path: Path, repo
         for name in list(details)[second % READ_S :: READ_S]:
             details[name] = copy(details[name])
             object.__setattr__(details[name], "read_at", studio.now)  # `replace` would sum up its partitions
-        picture = ClusterPicture(groups=replace(view, details=dict(details)))
+        picture = ClusterState(groups=replace(view, details=dict(details)))
         began = time.process_time()
         studio.recorder.picture(picture)
         studio.recorder.tick(SourceHealth(0.1))

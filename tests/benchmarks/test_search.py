@@ -16,7 +16,7 @@ import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.test_tail_command import environment
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
@@ -39,7 +39,8 @@ def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     if shutil.which("kcat") is None:
         pytest.skip("install kcat")
     sandbox = Sandbox(
-        SandboxSpec(Mode.KRAFT, tmp_path_factory.mktemp("search"), brokers=1, controllers=1), is_guarded=True
+        SandboxSpec(SandboxMode.KRAFT, tmp_path_factory.mktemp("search"), brokers=1, controllers=1),
+        is_guarded=True,
     )
     try:
         sandbox.up()

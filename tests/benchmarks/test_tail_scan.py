@@ -14,7 +14,7 @@ import pytest
 from confluent_kafka import Producer
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import quantile
 from tests.support.clients.independent import Librdkafka
@@ -35,7 +35,7 @@ ROOT: Final = Path(__file__).resolve().parents[2]
 @pytest.fixture(scope="module")
 def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """One broker with the topic on it."""
-    spec = SandboxSpec(Mode.KRAFT, tmp_path_factory.mktemp("scan"), brokers=1, controllers=1)
+    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path_factory.mktemp("scan"), brokers=1, controllers=1)
     sandbox = Sandbox(spec, is_guarded=True)
     try:
         sandbox.up()

@@ -12,7 +12,7 @@ from typing import Final
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import core_share, quantile, resident_mb
 from tests.support.clients.independent import Librdkafka
@@ -36,8 +36,8 @@ CAUGHT_UP_S: Final = 5.0
 """After a terminal reads again: the frames that waited for it, and the newest counts behind them."""
 COUNTS: Final = re.compile(r"([\d,]+) records: .*? live(?:.*?  ([\d,]+) to read)?")
 KINDS: Final = [
-    pytest.param(Mode.KRAFT, marks=pytest.mark.kraft, id="kraft"),
-    pytest.param(Mode.ZOOKEEPER, marks=pytest.mark.zookeeper, id="zookeeper"),
+    pytest.param(SandboxMode.KRAFT, marks=pytest.mark.kraft, id="kraft"),
+    pytest.param(SandboxMode.ZOOKEEPER, marks=pytest.mark.zookeeper, id="zookeeper"),
 ]
 
 

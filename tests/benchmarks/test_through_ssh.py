@@ -12,7 +12,7 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.sandbox.spec import Mode
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.lone_node import LoneNode, lone_node
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
@@ -70,7 +70,7 @@ def far(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Far]:
         pytest.skip(reason)
     with (
         Sshd(tmp_path_factory.mktemp("gate")) as gate,
-        lone_node(Mode.KRAFT, tmp_path_factory.mktemp("far"), outer_host=NAMES[0]) as node,
+        lone_node(SandboxMode.KRAFT, tmp_path_factory.mktemp("far"), outer_host=NAMES[0]) as node,
     ):
         yield Far(node, gate)
 

@@ -8,12 +8,12 @@ from statistics import median
 import pytest
 
 from ktui.adapters.cluster.events import SourceName, TopicsReplaced, TopicState
-from ktui.adapters.cluster.partitions import table_of
-from ktui.adapters.live.reducer import Reducer
-from ktui.adapters.timeline.kinds import Kind
-from ktui.adapters.timeline.story import Story
+from ktui.adapters.cluster.partitions import build_table
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.timeline.story import EventGroup
 from ktui.adapters.timeline.timeline import Timeline
-from ktui.tui.text.event_words import folded
+from ktui.tui.text.event_words import summarize_event_group
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, without
 from tests.support.figures import Report
@@ -29,7 +29,7 @@ AFTER_S = 0.1
 
 def states(each: int) -> list[TopicState]:
     rows = [partition(index, 1 + index % 3, replicas=(1, 2, 3)) for index in range(each)]
-    table = table_of(rows)
+    table = build_table(rows)
     return [
         TopicState(f"topic-{number:06d}", number.to_bytes(16, "big"), False, bytes(bytearray(table)))
         for number in range(PARTITIONS // each)
@@ -52,15 +52,15 @@ def test_a_storm_is_folded_in_well_under_a_second(each: int, report: Report) -> 
     words = f"{each} partitions a topic: 100,000 change at once"
     report(f"{words}, diffed and folded", f"{min(took):.3f} s", f"under {LIMIT_S} s")
     report(f"{words}, {story.size:,} entries", f"{sum(p.byte_count for p in story.parts) / 1e6:.1f} MB")
-    assert story.counts[Kind.ISR_SHRANK] == PARTITIONS // each * each
-    assert folded(story).startswith("broker 2 left: 3")
+    assert story.counts[EventKind.ISR_SHRANK] == PARTITIONS // each * each
+    assert summarize_event_group(story).startswith("broker 2 left: 3")
     assert min(took) < LIMIT_S
 
 
-def _folded(before: list[TopicState]) -> tuple[float, Story]:
+def _folded(before: list[TopicState]) -> tuple[float, EventGroup]:
     """Everything that the timeline does with one storm, and nothing else; gives the seconds."""
     scripted = ScriptedCluster(SourceName.METADATA_LOG)
-    scripted.reducer = Reducer(timeline=Timeline(clock=lambda: scripted.now))
+    scripted.reducer = TimelineReducer(timeline=Timeline(clock=lambda: scripted.now))
     scripted.load(*before)
     view = scripted.reducer._sources.view(SourceName.METADATA_LOG)
     held, stamp = view.topics, scripted.stamp()
@@ -81,7 +81,7 @@ def test_a_storm_as_it_comes_is_folded_a_tenth_of_a_second_after_its_end(each: i
     before = states(each)
     after, size = struck(before), -(-len(before) // SLICES)
     scripted = ScriptedCluster(SourceName.METADATA_LOG)
-    scripted.reducer = Reducer(timeline=Timeline(clock=lambda: scripted.now))
+    scripted.reducer = TimelineReducer(timeline=Timeline(clock=lambda: scripted.now))
     scripted.load(*before)
     took: list[float] = []
     for first in range(0, len(after), size):
@@ -100,6 +100,6 @@ def test_a_storm_as_it_comes_is_folded_a_tenth_of_a_second_after_its_end(each: i
         f"< {1000 * AFTER_S:.0f} ms",
     )
     report("    a slice, median and most", f"{1000 * median(took):.0f} / {1000 * max(took):.0f} ms")
-    assert story.counts[Kind.ISR_SHRANK] == PARTITIONS // each * each
-    assert folded(story).startswith("broker 2 left: 3")
+    assert story.counts[EventKind.ISR_SHRANK] == PARTITIONS // each * each
+    assert summarize_event_group(story).startswith("broker 2 left: 3")
     assert took[-1] < AFTER_S

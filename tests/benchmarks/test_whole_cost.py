@@ -14,7 +14,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from ktui.adapters.sandbox import launch
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Mode, Role, SandboxSpec
+from ktui.adapters.sandbox.spec import Role, SandboxMode, SandboxSpec
 from tests.benchmarks.process_costs import resident_mb
 from tests.benchmarks.socket_bytes import SS, SocketBytes
 from tests.support.clients.independent import Librdkafka, wait_until
@@ -62,7 +62,7 @@ def big() -> Iterator[Sandbox]:
     """Three real brokers that hold 10,000 partitions, each three times."""
     with pytest.MonkeyPatch.context() as patch, tempfile.TemporaryDirectory(dir=IN_MEMORY) as folder:
         patch.setitem(launch.HEAP_MB, Role.BROKER, HEAP_MB)
-        sandbox = Sandbox(SandboxSpec(Mode.KRAFT, Path(folder), properties=CALM), is_guarded=True)
+        sandbox = Sandbox(SandboxSpec(SandboxMode.KRAFT, Path(folder), properties=CALM), is_guarded=True)
         try:
             sandbox.up()
             fill(sandbox.bootstrap_servers)

@@ -19,7 +19,7 @@ import pytest
 from kazoo.client import KazooClient
 
 from ktui.adapters.zookeeper.connection.session import KazooSession
-from ktui.tui.tty.terminal import favour_the_screen
+from ktui.tui.tty.terminal import tune_for_responsiveness
 from tests.benchmarks.process_costs import quantile, resident_mb
 from tests.benchmarks.told_source import ToldSource, told_source
 from tests.support.clients.raw_zookeeper import RawZooKeeper, replicas_of, state_path, topic_name
@@ -47,7 +47,7 @@ epochs = count(OLD_EPOCHS)
 def as_in_the_console() -> Iterator[None]:
     """Threads hand over, and garbage is collected, as the console wants it."""
     interval_s, collect_at = sys.getswitchinterval(), gc.get_threshold()
-    favour_the_screen()
+    tune_for_responsiveness()
     yield
     sys.setswitchinterval(interval_s)
     gc.set_threshold(*collect_at)

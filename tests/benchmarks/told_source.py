@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager
 
 from ktui.adapters.cluster.events import ClusterEvent, SourceState, TopicsReplaced
-from ktui.adapters.cluster.partitions import Column, column, count
+from ktui.adapters.cluster.partitions import Column, column, count_partitions
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from ktui.adapters.zookeeper.source import ZooKeeperSource
@@ -42,9 +42,9 @@ class ToldSource:
     def _take(self, name: str, table: bytes) -> None:
         held = self.tables.get(name)
         self.tables[name] = table
-        if held is not None and count(held) == count(table):
+        if held is not None and count_partitions(held) == count_partitions(table):
             was, now = column(held, Column.VERSION), column(table, Column.VERSION)
-            for row in range(count(table)):
+            for row in range(count_partitions(table)):
                 if was[row] != now[row]:
                     self.changes[name, row] += 1
 

@@ -19,7 +19,7 @@ from typing import Any, Final
 from jgo.config import GlobalSettings
 from jgo.maven import MavenContext, PythonResolver
 
-from ktui.adapters.sandbox.artifacts.downloads import cache_folder, trust_what_the_system_trusts
+from ktui.adapters.sandbox.artifacts.downloads import jar_cache_dir, use_system_ca_bundle
 from ktui.adapters.sandbox.artifacts.java import find_java
 from ktui.adapters.sandbox.nodes.lock_files import locked
 from ktui.adapters.sandbox.nodes.ports import claim_ports
@@ -94,7 +94,7 @@ def apicurio(folder: Path) -> Iterator[Apicurio]:
 
 def _archive() -> Path:
     """From the cache of the sandbox, or downloaded as its jars are, and checked."""
-    folder = cache_folder() / Path(*GROUP.split(".")) / ARTIFACT / VERSION
+    folder = jar_cache_dir() / Path(*GROUP.split(".")) / ARTIFACT / VERSION
     kept = folder / f"{ARTIFACT}-{VERSION}-all.tar.gz"
     folder.mkdir(parents=True, exist_ok=True)
     with locked(folder / ".lock"):
@@ -108,7 +108,7 @@ def _archive() -> Path:
 
 def _downloaded(incoming: Path) -> Path:
     settings = GlobalSettings.load()
-    trust_what_the_system_trusts(os.environ)
+    use_system_ca_bundle(os.environ)
     context = MavenContext(resolver=PythonResolver(), repo_cache=incoming, timeout=30)
     context.remote_repos.update(settings.repositories)
     found = context.project(GROUP, ARTIFACT).at_version(VERSION).artifact("all", "tar.gz")

@@ -14,10 +14,10 @@ from ktui.adapters.sandbox.artifacts.downloads import class_path
 from ktui.adapters.sandbox.artifacts.java import find_java
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.launch import Runtime
-from ktui.adapters.sandbox.locked_jars import release_of
+from ktui.adapters.sandbox.locked_jars import release_name
 from ktui.adapters.sandbox.properties import properties_text
 from ktui.adapters.sandbox.releases import exact_version
-from ktui.adapters.sandbox.spec import HOST, Fault, Role
+from ktui.adapters.sandbox.spec import HOST, FaultAction, Role
 from tests.integration.test_security import running
 from tests.support.network.far_network import FarNetwork
 from tests.support.network.strangers import Forwarder
@@ -39,12 +39,12 @@ def by_hand(
     inside: Sequence[str] = (),
 ) -> Iterator[None]:
     """The sandbox's own one stands still meanwhile, and has to be started again afterwards. `inside`: see `running`."""
-    cluster.inject_fault(Fault.STOP, f"broker-{broker}")
+    cluster.inject_fault(FaultAction.STOP, f"broker-{broker}")
     at = cluster.status()
     runtime = Runtime(
         find_java(),
         at.mode,
-        class_path(release_of(exact_version(version or str(at.kafka_version))), lambda line: None),
+        class_path(release_name(exact_version(version or str(at.kafka_version))), lambda line: None),
     )
     own = at.data_dir / "config" / f"broker-{broker}.properties"
     config = at.data_dir / "config" / f"broker-{broker}-by-hand.properties"
@@ -63,7 +63,7 @@ def cut_off(cluster: Sandbox, broker: int, folder: Path) -> Iterator[ExitStack]:
             if node.port != own:
                 way = Forwarder(f"{HOST}:{node.port}", port=_listening_in(network, node.port))
                 (to_controllers if node.role is Role.CONTROLLER else doors).enter_context(way)
-        cluster.inject_fault(Fault.STOP, f"broker-{broker}")
+        cluster.inject_fault(FaultAction.STOP, f"broker-{broker}")
         network.door(own, "forward", str(own))
         with by_hand(cluster, broker, inside=network.inside):
             yield to_controllers

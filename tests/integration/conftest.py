@@ -16,7 +16,7 @@ from confluent_kafka.admin import AdminClient
 
 from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.secured import Secured
 from tests.support.clients import independent
 from tests.support.clients.independent import Librdkafka
@@ -45,7 +45,7 @@ class SharedSandboxes:
         self._folder = folder
         self._are_recorded = are_recorded
         self._current: Sandbox | None = None
-        self._mode: Mode | None = None
+        self._mode: SandboxMode | None = None
         self._recorder: Recorder | None = None
         self._is_doubtful = False
 
@@ -61,7 +61,7 @@ class SharedSandboxes:
         told = [line for line in lines if " WARN " in line or " ERROR " in line or " FATAL " in line]
         return "\n".join(sorted(told, key=lambda line: line.partition(": ")[2])[-MOST_LINES:])
 
-    def of(self, mode: Mode) -> Sandbox:
+    def of(self, mode: SandboxMode) -> Sandbox:
         """The running sandbox of this kind."""
         if self._is_doubtful and self._current is not None and mode is self._mode:
             restart_brokers(self._current)
@@ -101,9 +101,10 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Run a test of `cluster` on the kinds it is marked for, or on both."""
     if "cluster" not in metafunc.fixturenames:
         return
-    named = [mode for mode in Mode if metafunc.definition.get_closest_marker(mode)]
+    named = [mode for mode in SandboxMode if metafunc.definition.get_closest_marker(mode)]
     kinds = [
-        pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in named or Mode
+        pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value))
+        for mode in named or SandboxMode
     ]
     metafunc.parametrize("cluster", kinds, indirect=True)
 
@@ -121,12 +122,12 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 def _leave_repetitions_to_test_all(items: list[pytest.Item]) -> None:
     """A test that runs on KRaft is tried on ZooKeeper by `test-all`, unless it is marked `both_kinds`."""
-    on_kraft = {_function_of(item) for item in items if item.get_closest_marker(Mode.KRAFT)}
+    on_kraft = {_function_of(item) for item in items if item.get_closest_marker(SandboxMode.KRAFT)}
     for item in items:
         marked = {mark.name for mark in item.iter_markers()}
         if (
-            Mode.ZOOKEEPER in marked
-            and marked.isdisjoint((Mode.KRAFT, "both_kinds"))
+            SandboxMode.ZOOKEEPER in marked
+            and marked.isdisjoint((SandboxMode.KRAFT, "both_kinds"))
             and _function_of(item) in on_kraft
         ):
             item.add_marker(pytest.mark.matrix)
@@ -139,8 +140,8 @@ def _function_of(item: pytest.Item) -> str:
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> None:
     """Before its fixtures, which ask the cluster too."""
-    is_marked = item.get_closest_marker(Mode.ZOOKEEPER) is not None
-    independent.is_on_zookeeper = is_marked or Mode.ZOOKEEPER in item.name
+    is_marked = item.get_closest_marker(SandboxMode.ZOOKEEPER) is not None
+    independent.is_on_zookeeper = is_marked or SandboxMode.ZOOKEEPER in item.name
 
 
 @pytest.hookimpl(wrapper=True)
@@ -178,7 +179,9 @@ def sandboxes(
 
 @pytest.fixture(
     scope="module",
-    params=[pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in Mode],
+    params=[
+        pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode
+    ],
 )
 def secured(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secured]:
     """A listener for every way to connect, users, and an authorizer."""
@@ -228,7 +231,7 @@ def restart_brokers(cluster: Sandbox) -> None:
     """All at once."""
     for node in cluster.status().nodes:
         if node.name.startswith("broker"):
-            cluster.inject_fault(Fault.KILL, node.name)
+            cluster.inject_fault(FaultAction.KILL, node.name)
     _wait_until_in_sync(cluster)
 
 

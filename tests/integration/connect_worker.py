@@ -13,7 +13,7 @@ from typing import Any
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.connect.practice import TOPIC
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
@@ -75,7 +75,7 @@ class WithConnect:
     @classmethod
     def running(cls, folder: Path, state: Path) -> Iterator[WithConnect]:
         """For fixtures: one broker and one worker, with connectors to practise on."""
-        spec = SandboxSpec(Mode.KRAFT, folder, 1, 1, connect_workers=1)
+        spec = SandboxSpec(SandboxMode.KRAFT, folder, 1, 1, connect_workers=1)
         sandbox = Sandbox(spec, is_guarded=True)
         try:
             sandbox.up()

@@ -16,14 +16,14 @@ from ktui.adapters.sandbox.launch import Runtime
 from ktui.adapters.sandbox.locked_jars import RELEASES
 from ktui.adapters.sandbox.nodes.ports import claim_ports
 from ktui.adapters.sandbox.properties import properties_text
-from ktui.adapters.sandbox.spec import HOST, Mode
+from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.integration.test_security import PLAIN, format_with_users, running
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.network.far_network import FarNetwork
 
 START_S: Final = 90.0
 ZOOKEEPER: Final = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
-_KEEPERS: Final = {Mode.KRAFT: "CONTROLLER", Mode.ZOOKEEPER: "ZOOKEEPER"}
+_KEEPERS: Final = {SandboxMode.KRAFT: "CONTROLLER", SandboxMode.ZOOKEEPER: "ZOOKEEPER"}
 _PROTOCOLS: Final = {"INTERNAL": "PLAINTEXT", "OUTER": "PLAINTEXT", "LOGIN": "SASL_PLAINTEXT"}
 """The listeners of the broker."""
 
@@ -48,7 +48,7 @@ class LoneNode:
 
 @contextmanager
 def lone_node(
-    mode: Mode,
+    mode: SandboxMode,
     folder: Path,
     properties: Mapping[str, str] | None = None,
     *,
@@ -80,7 +80,7 @@ def lone_node(
     node = LoneNode(inner, outer, ports["OUTER"], login, f"{HOST}:{ports[_KEEPERS[mode]]}")
     inside = network.inside if network else ()
     with ExitStack() as stack:
-        if mode is Mode.KRAFT:
+        if mode is SandboxMode.KRAFT:
             format_with_users(runtime, config)
         else:
             keeper = folder / "zookeeper.properties"
@@ -145,7 +145,7 @@ def _zookeeper_mode(ports: Mapping[str, int]) -> dict[str, str]:
     }
 
 
-_KINDS: Final = {Mode.KRAFT: _kraft, Mode.ZOOKEEPER: _zookeeper_mode}
+_KINDS: Final = {SandboxMode.KRAFT: _kraft, SandboxMode.ZOOKEEPER: _zookeeper_mode}
 
 
 def _zookeeper(folder: Path, ports: Mapping[str, int]) -> dict[str, str]:

@@ -16,8 +16,8 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource, ResourceType  # type: ignore[attr-defined]
 
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka, wait_until, while_it_passes
@@ -75,13 +75,15 @@ class Real:
         return [json.loads(line) for line in path.read_text().splitlines()]
 
     @asynccontextmanager
-    async def operator(self, *, wait_s: float = SERVER_PATIENCE_S, **given: Any) -> AsyncIterator[Operator]:
+    async def operator(
+        self, *, wait_s: float = SERVER_PATIENCE_S, **given: Any
+    ) -> AsyncIterator[ChangeExecutor]:
         """In this process, with what the target says besides."""
         of = replace(target(self.cluster.bootstrap_servers), **given)
         async with open_cluster(of) as cluster:
             await cluster.snapshot()
-            paths = Paths(self.state / "ktui" / "audit.jsonl", self.state / "deleted")
-            yield Operator(BrokerAdmin(cluster.pool), of, paths=paths, patience=Patience(wait_s))
+            paths = ChangePaths(self.state / "ktui" / "audit.jsonl", self.state / "deleted")
+            yield ChangeExecutor(BrokerAdmin(cluster.pool), of, paths=paths, patience=WaitPolicy(wait_s))
 
     # The independent witness
 

@@ -17,7 +17,7 @@ from confluent_kafka.admin import (  # type: ignore[attr-defined]
 
 from ktui.adapters.acls.model import ResourceKind
 from ktui.adapters.sandbox.listeners import GUEST
-from ktui.tui.actions.permissions import NeededRight
+from ktui.tui.actions.permissions import RequiredPermission
 from tests.support.clients.independent import wait_until
 
 PRINCIPAL: Final = f"User:{GUEST}"
@@ -38,7 +38,7 @@ class Rights:
     def __init__(self, servers: str) -> None:
         self._admin = AdminClient({"bootstrap.servers": servers, "log_level": 0})
 
-    def set(self, grants: Collection[NeededRight]) -> None:
+    def set(self, grants: Collection[RequiredPermission]) -> None:
         """Exactly these; returns when the broker judges by them."""
         for done in self._admin.delete_acls([_ALL]).values():
             done.result(WITHIN_S)
@@ -54,7 +54,7 @@ class Rights:
         return {(kinds[rule.restype], rule.operation.name) for rule in found}
 
 
-def _binding(grant: NeededRight) -> AclBinding:
+def _binding(grant: RequiredPermission) -> AclBinding:
     kind, name = _KINDS[grant.kind]
     operation = AclOperation[_name(grant)]
     return AclBinding(
@@ -62,7 +62,7 @@ def _binding(grant: NeededRight) -> AclBinding:
     )
 
 
-def _name(grant: NeededRight) -> str:
+def _name(grant: RequiredPermission) -> str:
     """As librdkafka spells it: DESCRIBE_CONFIGS."""
     return "".join(f"_{letter}" if letter.isupper() else letter for letter in grant.operation.value)[
         1:

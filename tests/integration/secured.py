@@ -16,8 +16,8 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.listeners import FOLDER
-from ktui.adapters.sandbox.security.secured_files import passwords_of, servers_of_listener
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec, Security
+from ktui.adapters.sandbox.security.secured_files import listener_addresses, read_passwords
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
 from ktui.adapters.sandbox.state import SandboxState, load_state
 from tests.integration.real import ROOT
 from tests.support.clients.independent import Librdkafka
@@ -30,7 +30,7 @@ PLAINTEXT: Final = "PLAINTEXT"
 class Secured:
     """One broker and one controller (or ZooKeeper); `state` is the state folder of what runs here."""
 
-    mode: Mode
+    mode: SandboxMode
     folder: Path
     state: Path
     extra: Mapping[str, str] = field(default_factory=dict)
@@ -40,7 +40,7 @@ class Secured:
 
     @cached_property
     def sandbox(self) -> Sandbox:
-        spec = SandboxSpec(self.mode, self.folder, 1, 1, self.properties, security=Security.ALL)
+        spec = SandboxSpec(self.mode, self.folder, 1, 1, self.properties, security=SandboxSecurity.ALL)
         return Sandbox(spec, is_guarded=True)
 
     @cached_property
@@ -57,12 +57,12 @@ class Secured:
     @property
     def secrets(self) -> tuple[str, ...]:
         """What must be seen nowhere."""
-        return tuple(passwords_of(self.folder, self.saved).values())
+        return tuple(read_passwords(self.folder, self.saved).values())
 
     def at(self, listener: str) -> str:
         if listener == PLAINTEXT:
             return self.sandbox.bootstrap_servers
-        return servers_of_listener(self.saved, listener)
+        return listener_addresses(self.saved, listener)
 
     def file(self, name: str) -> Path:
         """A file of the sandbox's folder for clients."""

@@ -18,11 +18,11 @@ from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign
-from ktui.adapters.changes.operator import Operator
+from ktui.adapters.changes.operator import ChangeExecutor
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.topics.definition import load_definition
-from ktui.adapters.common.errors import GuardRefused, RequestError
+from ktui.adapters.common.errors import GuardError, RequestError
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.independent import wait_until
@@ -176,7 +176,7 @@ async def test_several_topics_at_once_by_count_and_phrase(real: Real) -> None:
     change = DeleteTopics((DeleteTopic("many1"), DeleteTopic("many2")))
     async with real.operator() as operator:
         plan = await operator.plan(change)
-        with pytest.raises(GuardRefused):
+        with pytest.raises(GuardError):
             await operator.apply(plan, typed="delete 3 topics")
         outcome = await operator.apply(plan, typed="delete 2 topics")
         assert outcome.sentence == "Deleted 2 topics."
@@ -219,7 +219,7 @@ async def test_guards_let_nothing_through(real: Real, given: dict[str, object], 
     async with real.operator(**given) as operator:
         for change in CHANGES:
             plan = await operator.plan(change)
-            with pytest.raises(GuardRefused) as caught:
+            with pytest.raises(GuardError) as caught:
                 await operator.apply(plan, typed=plan.confirmation.expected)
             assert caught.value.guard is guard
     assert {place: seen.replicas for place, seen in real.client.look().partitions.items()} == before
@@ -227,7 +227,7 @@ async def test_guards_let_nothing_through(real: Real, given: dict[str, object], 
     assert real.bounds("kept") == (0, 5)
 
 
-async def told_by_all(operator: Operator, name: str, old_id: bytes | None) -> None:
+async def told_by_all(operator: ChangeExecutor, name: str, old_id: bytes | None) -> None:
     """Until no broker tells of the topic of before: one that lags behind answers for it."""
     async with asyncio.timeout(WITHIN_S):
         while any(  # noqa: ASYNC110 - brokers are told by their controller, not by us

@@ -28,7 +28,7 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.adapters.client.connections.scripted_link import made
 from tests.integration.lone_node import lone_node
 from tests.integration.real import WITHIN_S, Real
@@ -154,7 +154,7 @@ def test_by_keyboard_a_principal_with_few_rights_is_told_before(guarded: Guarded
 
 
 @MODES
-def test_what_a_policy_of_the_cluster_forbids(mode: Mode, tmp_path: Path) -> None:
+def test_what_a_policy_of_the_cluster_forbids(mode: SandboxMode, tmp_path: Path) -> None:
     jars, folder = tmp_path / "classes", tmp_path / "node"
     jars.mkdir()
     folder.mkdir()
@@ -184,7 +184,7 @@ def test_what_a_policy_of_the_cluster_forbids(mode: Mode, tmp_path: Path) -> Non
 
 
 @MODES
-def test_deletion_that_is_switched_off(mode: Mode, tmp_path: Path) -> None:
+def test_deletion_that_is_switched_off(mode: SandboxMode, tmp_path: Path) -> None:
     properties = {"delete.topic.enable": "false"}
     sandbox = Sandbox(SandboxSpec(mode, tmp_path / "sandbox", 1, 1, properties), is_guarded=True)
     try:
@@ -236,7 +236,7 @@ async def limit_changes(servers: str) -> None:
 
 
 @MODES
-def test_a_quota_for_changes_that_is_used_up(mode: Mode, tmp_path: Path) -> None:
+def test_a_quota_for_changes_that_is_used_up(mode: SandboxMode, tmp_path: Path) -> None:
     sandbox = Sandbox(SandboxSpec(mode, tmp_path / "sandbox", 1, 1), is_guarded=True)
     try:
         sandbox.up()
@@ -269,19 +269,19 @@ def test_a_quota_for_changes_that_is_used_up(mode: Mode, tmp_path: Path) -> None
 
 @pytest.mark.kraft
 def test_a_dead_broker_is_forgotten_and_a_living_one_is_not(tmp_path: Path) -> None:
-    sandbox = Sandbox(SandboxSpec(Mode.KRAFT, tmp_path / "sandbox", 3, 1), is_guarded=True)
+    sandbox = Sandbox(SandboxSpec(SandboxMode.KRAFT, tmp_path / "sandbox", 3, 1), is_guarded=True)
     try:
         sandbox.up()
         real = Real.of(sandbox, tmp_path)
         assert "it is still up" in real.refused(1, "broker", "unregister", "3", "--confirm", "3")
-        sandbox.inject_fault(Fault.STOP, "broker-3")
+        sandbox.inject_fault(FaultAction.STOP, "broker-3")
         wait_until(lambda: real.client.brokers() == {1, 2}, WITHIN_S, "broker 3 is gone")
         assert "not confirmed" in real.refused(3, "broker", "unregister", "3")
         unregister_by_keyboard(real)
         assert "not registered" in real.refused(1, "broker", "unregister", "3", "--confirm", "3")
-        sandbox.inject_fault(Fault.RESTART, "broker-3")
+        sandbox.inject_fault(FaultAction.RESTART, "broker-3")
         wait_until(lambda: real.client.brokers() == {1, 2, 3}, WITHIN_S, "it registers itself again")
-        sandbox.inject_fault(Fault.STOP, "broker-3")
+        sandbox.inject_fault(FaultAction.STOP, "broker-3")
         wait_until(lambda: real.client.brokers() == {1, 2}, WITHIN_S, "broker 3 is gone")
         assert real.done("broker", "unregister", "3", "--confirm", "3") == "Unregistered broker 3.\n"
     finally:
@@ -306,7 +306,7 @@ def unregister_by_keyboard(real: Real) -> None:
 
 @pytest.mark.zookeeper
 def test_with_zookeeper_there_is_nothing_to_unregister(tmp_path: Path) -> None:
-    sandbox = Sandbox(SandboxSpec(Mode.ZOOKEEPER, tmp_path / "sandbox", 1, 1), is_guarded=True)
+    sandbox = Sandbox(SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "sandbox", 1, 1), is_guarded=True)
     try:
         sandbox.up()
         told = Real.of(sandbox, tmp_path).refused(1, "broker", "unregister", "9", "--confirm", "9")

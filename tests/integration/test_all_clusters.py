@@ -12,9 +12,9 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.groups.judgement import PATIENCE_S as STANDS_S
+from ktui.adapters.groups.judgement import MIN_STALL_TIMEOUT_S as STANDS_S
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.readers import KINDS, Habit
 from tests.support.clients.sick_groups import SickGroups
@@ -85,7 +85,8 @@ def test_into_a_cluster_and_back(cluster: Sandbox, tmp_path: Path) -> None:
 def three(tmp_path: Path) -> Iterator[list[Sandbox]]:
     """The first has two brokers."""
     specs = [
-        SandboxSpec(Mode.KRAFT, tmp_path / str(at), brokers=1 + (at == 0), controllers=1) for at in range(3)
+        SandboxSpec(SandboxMode.KRAFT, tmp_path / str(at), brokers=1 + (at == 0), controllers=1)
+        for at in range(3)
     ]
     sandboxes = [Sandbox(spec, is_guarded=True) for spec in specs]
     try:
@@ -128,7 +129,7 @@ def test_three_incidents_are_told_in_their_order_without_a_key(
             assert took_s < limit_s, terminals[-1].screen()
 
         told("all are well", 60, "all healthy", "● away", "● loses", "● sticks")
-        loses.inject_fault(Fault.KILL, "broker-2")
+        loses.inject_fault(FaultAction.KILL, "broker-2")
         told("a broker dies", TOLD_S, "broker 2 is missing", "▲ loses", "● away", "● sticks")
         groups.fill(group, {0: 40})
         stuck = f"a group stands still (stuck after {STANDS_S:.0f} s)"

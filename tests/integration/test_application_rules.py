@@ -11,8 +11,8 @@ import pytest
 from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Producer
 
 from ktui.adapters.sandbox.listeners import GUEST
-from ktui.adapters.sandbox.security.secured_files import passwords_of
-from ktui.adapters.sandbox.spec import Mode
+from ktui.adapters.sandbox.security.secured_files import read_passwords
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.rights import PRINCIPAL
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
@@ -34,7 +34,7 @@ def login(secured: Secured) -> Mapping[str, Any]:
         "ssl.ca.location": str(secured.file("authority.pem")),
         "sasl.mechanism": "PLAIN",
         "sasl.username": GUEST,
-        "sasl.password": passwords_of(secured.folder, secured.saved)[GUEST],
+        "sasl.password": read_passwords(secured.folder, secured.saved)[GUEST],
         "log_level": 0,
     }
 
@@ -107,7 +107,7 @@ def test_it_reads_and_writes_and_does_nothing_else(secured: Secured) -> None:
 def test_acl_check_agrees_with_the_broker_on_cidr_hosts(
     secured: Secured, topic: str, allowed: str, denied: str | None, with_cidr: bool, without_cidr: bool
 ) -> None:
-    has_cidr = secured.mode is Mode.KRAFT  # Kafka 4.4; the ZooKeeper sandbox runs 3.9
+    has_cidr = secured.mode is SandboxMode.KRAFT  # Kafka 4.4; the ZooKeeper sandbox runs 3.9
     expected = with_cidr if has_cidr else without_cidr
     topic = f"{topic}-{uuid4().hex[:8]}"  # a rerun uses the same cluster
     secured.client.create(topic, 1, 1)

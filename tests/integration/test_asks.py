@@ -15,22 +15,22 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.requests.api_versions import METADATA_VERSION, api_versions, mode_of
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION, api_versions, detect_mode
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigType
 from ktui.adapters.client.requests.create_topics import NewTopic, create_topics
-from ktui.adapters.client.requests.delete_topics import OldTopic, delete_topics
+from ktui.adapters.client.requests.delete_topics import TopicToDelete, delete_topics
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
-from ktui.adapters.client.requests.describe_quorum import NotQuorumLeader, describe_quorum
+from ktui.adapters.client.requests.describe_quorum import NotQuorumLeaderError, describe_quorum
 from ktui.adapters.client.requests.list_offsets import list_offsets
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.metadata.decoder import (
     MetadataDecoder,
     NamedMetadata,
     WholeMetadata,
-    in_steps,
+    run_steps,
 )
-from ktui.adapters.client.requests.metadata.layout import HIGHEST, LOWEST, layout_of
+from ktui.adapters.client.requests.metadata.layout import HIGHEST, LOWEST, metadata_layout
 from ktui.adapters.client.requests.metadata.request import (
     API_KEY,
     RawMetadata,
@@ -45,8 +45,8 @@ from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.addresses import Address, parse_addresses
-from ktui.adapters.common.errors import NotSupported, RequestError
-from ktui.adapters.polling.releases import metadata_version_text, release_of
+from ktui.adapters.common.errors import NotSupportedError, RequestError
+from ktui.adapters.polling.releases import infer_release, metadata_version_text
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import (
     ClusterSeen,
@@ -100,12 +100,12 @@ async def controller(pool: BrokerPool) -> Link:
 
 
 async def whole(pool: BrokerPool, decoder: MetadataDecoder) -> WholeMetadata:
-    return await in_steps(decoder.decode_all(await fetch_metadata(any_broker(pool), None)))
+    return await run_steps(decoder.decode_all(await fetch_metadata(any_broker(pool), None)))
 
 
 async def named(link: Link, *names: str, operations: bool = False) -> NamedMetadata:
     raw = await fetch_metadata(link, names, include_operations=operations)
-    return await in_steps(MetadataDecoder().decode_named(raw))
+    return await run_steps(MetadataDecoder().decode_named(raw))
 
 
 async def until_there(link: Link, name: str) -> TopicState:
@@ -154,13 +154,13 @@ async def test_metadata_equals_librdkafkas_at_every_version(
     assert len(versions) >= 12
     for version in versions:
         body = encode_metadata(version, None)
-        is_flexible = layout_of(version).is_flexible
+        is_flexible = metadata_layout(version).is_flexible
 
         async def told(
             version: int = version, body: bytes = body, is_flexible: bool = is_flexible
         ) -> ClusterSeen:
             data = await link.request(API_KEY, version, body, is_flexible=is_flexible)
-            answer = await in_steps(MetadataDecoder().decode_all(RawMetadata(version, data)))
+            answer = await run_steps(MetadataDecoder().decode_all(RawMetadata(version, data)))
             brokers = {broker.id: f"{broker.host}:{broker.port}" for broker in answer.header.brokers}
             return ClusterSeen(brokers, seen_partitions(answer))
 
@@ -202,7 +202,7 @@ async def test_the_cluster_and_its_kind(cluster: Sandbox, pool: BrokerPool) -> N
     assert AclOperation.CREATE in (told.operations or ())
     versions = await api_versions(any_broker(pool))
     if cluster.zookeeper is None:
-        assert (mode_of(versions), release_of(versions.ranges), told.tells_fenced) == (
+        assert (detect_mode(versions), infer_release(versions.ranges), told.tells_fenced) == (
             Mode.KRAFT,
             "4.4",
             True,
@@ -210,7 +210,7 @@ async def test_the_cluster_and_its_kind(cluster: Sandbox, pool: BrokerPool) -> N
         assert metadata_version_text(versions.finalized_features[METADATA_VERSION]) == "4.4-IV2"
     else:
         expected = (Mode.ZOOKEEPER, "3.9", False)
-        assert (mode_of(versions), release_of(versions.ranges), told.tells_fenced) == expected
+        assert (detect_mode(versions), infer_release(versions.ranges), told.tells_fenced) == expected
         assert METADATA_VERSION not in versions.finalized_features
 
 
@@ -235,11 +235,11 @@ async def test_the_quorum_by_a_broker_and_by_the_controllers(cluster: Sandbox, p
     try:
         for address in addresses:
             link = asked.link(address, Lane.READ, timeout_s=TIMEOUT_S)
-            assert release_of((await api_versions(link)).ranges) == "4.4"
+            assert infer_release((await api_versions(link)).ranges) == "4.4"
             if address in told.listeners[told.quorum.leader_id].values():
                 assert (await describe_quorum(link)).quorum.leader_id == told.quorum.leader_id
             else:
-                with pytest.raises(NotQuorumLeader):
+                with pytest.raises(NotQuorumLeaderError):
                     await describe_quorum(link)
     finally:
         await asked.close()
@@ -247,9 +247,9 @@ async def test_the_quorum_by_a_broker_and_by_the_controllers(cluster: Sandbox, p
 
 @pytest.mark.zookeeper
 async def test_what_zookeeper_brokers_do_not_know(pool: BrokerPool, topic: str) -> None:
-    with pytest.raises(NotSupported, match="does not support DescribeQuorum"):
+    with pytest.raises(NotSupportedError, match="does not support DescribeQuorum"):
         await describe_quorum(any_broker(pool))
-    with pytest.raises(NotSupported):
+    with pytest.raises(NotSupportedError):
         await describe_topic_partitions(any_broker(pool), topic)
 
 
@@ -330,10 +330,10 @@ async def test_creation_and_deletion(cluster: Sandbox, pool: BrokerPool) -> None
     wide = await create_topics(link, [NewTopic(f"{name}-2", 1, 9)], validate_only=True, timeout_s=TIMEOUT_S)
     assert wide[f"{name}-2"].code_name == "INVALID_REPLICATION_FACTOR"
     assert wide[f"{name}-2"].message
-    (gone,) = (await delete_topics(link, [OldTopic(name, made.topic_id)], timeout_s=TIMEOUT_S)).values()
+    (gone,) = (await delete_topics(link, [TopicToDelete(name, made.topic_id)], timeout_s=TIMEOUT_S)).values()
     assert gone.code == 0
     wait_until(lambda: not client.topic(name), SERVER_PATIENCE_S, f"{name} is gone")
-    (twice,) = (await delete_topics(link, [OldTopic(name, made.topic_id)], timeout_s=TIMEOUT_S)).values()
+    (twice,) = (await delete_topics(link, [TopicToDelete(name, made.topic_id)], timeout_s=TIMEOUT_S)).values()
     assert twice.code_name in ("UNKNOWN_TOPIC_ID", "UNKNOWN_TOPIC_OR_PARTITION")
 
 

@@ -12,7 +12,7 @@ import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.connect.practice import FAILING_SINK, SINK, SOURCE, TOPIC
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.connect_worker import WithConnect
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
@@ -201,12 +201,12 @@ def test_a_worker_that_leaves_and_one_that_hangs(connect: WithConnect, console: 
     two = Sandbox(replace(connect.spec, connect_workers=2))
     two.up()
     connect.wait_until_shared()
-    two.inject_fault(Fault.KILL, "connect-2")
+    two.inject_fault(FaultAction.KILL, "connect-2")
     console.wait_for(lambda lines: any("worker gone" in line for line in lines))
-    two.inject_fault(Fault.RESTART, "connect-2")
+    two.inject_fault(FaultAction.RESTART, "connect-2")
     connect.wait_until_shared()
-    two.inject_fault(Fault.HANG, "connect-2")
+    two.inject_fault(FaultAction.HANG, "connect-2")
     try:
         assert connect.real.done("connector", "list", *connect.at)
     finally:
-        two.inject_fault(Fault.RESUME, "connect-2")
+        two.inject_fault(FaultAction.RESUME, "connect-2")

@@ -10,7 +10,7 @@ from uuid import uuid4
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.independent import Librdkafka, PlainZooKeeper, quorum_leader, wait_until
 
@@ -54,7 +54,7 @@ def test_a_change_while_the_controller_moves(healed: Sandbox, tmp_path: Path, ca
     wait_until(lambda: real.client.topic(name)[0].replicas == (preferred, leader), WITHIN_S, "it is told")
     assert real.client.topic(name)[0].leader == leader
 
-    healed.inject_fault(Fault.KILL, controller)
+    healed.inject_fault(FaultAction.KILL, controller)
     real.done(*case.words.replace("NAME", name).split())
     # One who has known the old controller would go on waiting for it.
     witness = Librdkafka(healed.bootstrap_servers)

@@ -23,15 +23,15 @@ from confluent_kafka.admin import AclBindingFilter, AclOperation, AclPermissionT
 from confluent_kafka.admin import ResourcePatternType as Pattern
 
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.plan import Plan
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.registry import OPERATIONS
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import HOST, Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import HOST, SandboxMode, SandboxSpec
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.little_letters import DLQ
 from tests.integration.lone_node import LoneNode, lone_node
@@ -49,8 +49,8 @@ WRONG_CLUSTER: Final = 3
 ONLY_IN_B: Final = "only-in-b"
 """The name of a topic and of a group, and the value of every record, in cluster B."""
 AUTHORIZERS: Final = {
-    Mode.KRAFT: "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-    Mode.ZOOKEEPER: "kafka.security.authorizer.AclAuthorizer",
+    SandboxMode.KRAFT: "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    SandboxMode.ZOOKEEPER: "kafka.security.authorizer.AclAuthorizer",
 }
 ACL: Final = "--allow-principal User:alice --operation Read --topic orders"
 CHANGES: Final = {
@@ -164,7 +164,9 @@ def contents(servers: str) -> Mapping[str, object]:
 
 @pytest.fixture(
     scope="module",
-    params=[pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in Mode],
+    params=[
+        pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode
+    ],
 )
 def clusters(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Clusters]:
     mode = request.param
@@ -338,12 +340,15 @@ def test_a_console_stays_with_its_cluster_when_the_port_forward_changes(crossed:
 async def test_addresses_that_are_crossed_after_the_last_check(crossed: Clusters, tmp_path: Path) -> None:
     """Only the connections protect B: this operator checks no addresses in advance. It changes A, so it runs last."""
     crossed.uncross()
-    of, paths = replace(target(crossed.servers), timeout_s=5), Paths(tmp_path / "ktui/audit.jsonl", tmp_path)
+    of, paths = (
+        replace(target(crossed.servers), timeout_s=5),
+        ChangePaths(tmp_path / "ktui/audit.jsonl", tmp_path),
+    )
     async with open_cluster(of) as cluster:
         snapshot = await cluster.snapshot()
         admin = BrokerAdmin(cluster.pool, timeout_s=of.timeout_s)
-        operator = Operator(admin, of, paths=paths, patience=Patience(1), snapshot=lambda: snapshot)
-        plans: dict[str, Plan] = {}
+        operator = ChangeExecutor(admin, of, paths=paths, patience=WaitPolicy(1), snapshot=lambda: snapshot)
+        plans: dict[str, ChangePlan] = {}
         for name in dict.fromkeys((*NEED_THE_BROKER, *reversed(KAFKA_OPERATIONS))):
             with contextlib.suppress(AdapterError):  # Some examples need more than one broker.
                 plans[name] = await operator.plan(EXAMPLES[name].change)

@@ -18,7 +18,7 @@ from confluent_kafka.admin import (  # type: ignore[attr-defined]
 
 from ktui.adapters.acls.model import ResourceKind
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.tui.actions.permissions import READ_TOPIC, NeededRight
+from ktui.tui.actions.permissions import READ_TOPIC, RequiredPermission
 from tests.integration.connect_worker import WithConnect
 from tests.integration.real import Real
 from tests.integration.rights import PRINCIPAL, Rights
@@ -174,7 +174,7 @@ def test_without_the_right_to_transactional_ids_it_is_said_beforehand(secured: S
             for n in range(60)
         ),
     )
-    Rights(servers).set((READ_TOPIC, NeededRight(AclOperation.WRITE, ResourceKind.TOPIC)))
+    Rights(servers).set((READ_TOPIC, RequiredPermission(AclOperation.WRITE, ResourceKind.TOPIC)))
 
     def as_guest(*words: str) -> dict[str, Any]:
         ran = secured.ktui(

@@ -13,7 +13,7 @@ from confluent_kafka import KafkaError
 from confluent_kafka.admin import AdminClient, NewPartitions, NewTopic
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.clients.independent import at_the_controller, becomes_so, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.line_reader import Document, LineReader
@@ -70,7 +70,7 @@ def tells_the_cause_first(healed: Sandbox, *more: str) -> None:
     create(client, name, 6)
     with watching(healed, client, *more) as reader:
         start = len(reader.documents)
-        healed.inject_fault(Fault.KILL, f"broker-{BROKER}")
+        healed.inject_fault(FaultAction.KILL, f"broker-{BROKER}")
 
         def lost_it(lines: list[Document]) -> bool:
             shrunk = {line["partition"] for line in lines[start:] if _takes_from(line, BROKER, name)}
@@ -85,7 +85,7 @@ def tells_the_cause_first(healed: Sandbox, *more: str) -> None:
         assert {line.get("cause", {}).get("broker") for _, line in followed} == {BROKER}
         assert {line["cause"]["seq"] for _, line in followed} == {lines[cause]["seq"]}
         assert [line["seq"] for line in lines] == list(range(lines[0]["seq"], lines[0]["seq"] + len(lines)))
-        healed.inject_fault(Fault.RESTART, f"broker-{BROKER}")
+        healed.inject_fault(FaultAction.RESTART, f"broker-{BROKER}")
 
         def healed_it(lines: list[Document]) -> bool:
             return {line["partition"] for line in lines if of(name, "isr-expanded")(line)} == set(range(6))

@@ -11,7 +11,7 @@ from ktui.adapters.client.producer import Producer
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.live.one_round import open_cluster
-from ktui.adapters.sandbox.spec import HOST, Mode
+from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.integration.lone_node import LoneNode, lone_node
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.tui.cli.test_root import ktui
@@ -21,7 +21,7 @@ pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 KAFKA_DEFAULTS = {"offsets.topic.replication.factor": "3", "transaction.state.log.replication.factor": "3"}
 
 
-@pytest.fixture(scope="module", params=[Mode.KRAFT, Mode.ZOOKEEPER], ids=str)
+@pytest.fixture(scope="module", params=[SandboxMode.KRAFT, SandboxMode.ZOOKEEPER], ids=str)
 def node(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[LoneNode]:
     folder = tmp_path_factory.mktemp("node")
     with lone_node(request.param, folder, KAFKA_DEFAULTS, is_outer_elsewhere=True) as node:

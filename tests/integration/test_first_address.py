@@ -9,8 +9,8 @@ import pytest
 from textual.pilot import Pilot
 
 from ktui.adapters.authentication.security import SecurityProtocol
-from ktui.adapters.sandbox.security.secured_files import passwords_of
-from ktui.tui.cli.choose_cluster import entries
+from ktui.adapters.sandbox.security.secured_files import read_passwords
+from ktui.tui.cli.choose_cluster import picker_entries
 from ktui.tui.connect.app import ConnectApp
 from ktui.tui.connect.choices import Choice, UseTarget
 from ktui.tui.profiles.config import read_config
@@ -23,7 +23,7 @@ pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 @pytest.fixture
 def app(tmp_path: Path) -> ConnectApp:
     config = read_config(tmp_path / "config.toml")
-    return ConnectApp(list(entries(config, None)), file=config.path, taken=frozenset())
+    return ConnectApp(list(picker_entries(config, None)), file=config.path, taken=frozenset())
 
 
 def text(app: ConnectApp) -> str:
@@ -74,7 +74,7 @@ async def test_tls_and_a_login_are_asked_for_and_a_wrong_password_costs_only_its
         await pilot.press(*"admin", "enter", *"wrong", "enter", "enter")
         await wait_for(app, pilot, "invalid credentials")
         assert "admin" in text(app)
-        await pilot.press("ctrl+u", *passwords_of(secured.folder, secured.saved)["admin"], "ctrl+s")
+        await pilot.press("ctrl+u", *read_passwords(secured.folder, secured.saved)["admin"], "ctrl+s")
         security = (await connected(app, pilot)).target.security
     assert security is not None
     assert security.protocol is SecurityProtocol.SASL_SSL

@@ -14,7 +14,7 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.problems.model import Act, Kind, Problem
+from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
 from tests.integration.real import ROOT
 from tests.support.figures import Report
 from tests.support.live import Live, is_whole, target
@@ -98,7 +98,11 @@ def test_a_disk_fills_up_and_is_emptied(disk: SmallDisk, brokers: str, report: R
         wait_for("well at first")
         disk.fill(0.9)
         (amber,) = wait_for("a disk is used by 90%", "amber")
-        assert (amber.kind, amber.about.broker, amber.next) == (Kind.DISK_FULL, 1, Act.FREE_SPACE)
+        assert (amber.kind, amber.about.broker, amber.next) == (
+            ProblemKind.DISK_FULL,
+            1,
+            SuggestedAction.FREE_SPACE,
+        )
         assert amber.effect.used == pytest.approx(0.9, abs=0.02)
         disk.fill(0.97)
         (red,) = wait_for("a disk is used by 97%", "red")

@@ -16,11 +16,11 @@ import pytest
 
 from ktui.adapters.groups.causes.facts import GroupFacts
 from ktui.adapters.groups.causes.finding import Finding, LagCause
-from ktui.adapters.groups.causes.inspection import Inspection
-from ktui.adapters.groups.causes.rules import judge
+from ktui.adapters.groups.causes.inspection import GroupInspection
+from ktui.adapters.groups.causes.rules import diagnose_lag
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault, Mode
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.integration.real import Real
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.readers import KINDS, Kind
@@ -54,7 +54,9 @@ async def inspected(
         async def look(name: str) -> None:
             async with room:
                 await asyncio.sleep(ready_at.get(name, 0.0) - time.monotonic())
-                facts = await Inspection(cluster.pool, cluster.newest, name, timeout_s=10).until_settled()
+                facts = await GroupInspection(
+                    cluster.pool, cluster.newest, name, timeout_s=10
+                ).until_settled()
                 if not is_left_out(name):
                     found[name] = facts
 
@@ -67,9 +69,9 @@ def wrongs(made: Sequence[Sick], servers: str) -> list[str]:
     ready_at = {one.group: one.made_at + one.young_s for one in made}
     seen = asyncio.run(inspected(servers, list(ready_at), ready_at=ready_at))
     return [
-        f"{one.cause} of {one.group}: {judge(seen[one.group])}, from {seen[one.group]}"
+        f"{one.cause} of {one.group}: {diagnose_lag(seen[one.group])}, from {seen[one.group]}"
         for one in made
-        if not is_right(one, judge(seen[one.group]))
+        if not is_right(one, diagnose_lag(seen[one.group]))
     ]
 
 
@@ -91,13 +93,13 @@ def is_right(sick: Sick, found: Sequence[Finding]) -> bool:
 
 def kinds_of(cluster: Sandbox) -> tuple[Kind, ...]:
     """Brokers of ZooKeeper clusters know the classic protocol only."""
-    is_kraft = cluster.status().mode is Mode.KRAFT
+    is_kraft = cluster.status().mode is SandboxMode.KRAFT
     return tuple(kind for kind in KINDS if is_kraft or kind.protocol == "classic")
 
 
 def lose_broker_3(cluster: Sandbox, sick: Sick) -> None:
     """Until its partition has no leader."""
-    cluster.inject_fault(Fault.KILL, "broker-3")
+    cluster.inject_fault(FaultAction.KILL, "broker-3")
     client = Librdkafka(cluster.bootstrap_servers)
     wait_until(
         lambda: client.topic(sick.group)[sick.partition or 0].leader < 0, SERVER_PATIENCE_S, "nobody leads it"
@@ -143,4 +145,6 @@ def test_healthy_groups_have_no_cause(cluster: Sandbox) -> None:
         for _ in range(3):
             seen = asyncio.run(inspected(cluster.bootstrap_servers, names, groups.is_late))
             assert seen
-            assert [f"{judge(facts)}, from {facts}" for facts in seen.values() if judge(facts)] == []
+            assert [
+                f"{diagnose_lag(facts)}, from {facts}" for facts in seen.values() if diagnose_lag(facts)
+            ] == []

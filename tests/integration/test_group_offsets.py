@@ -14,8 +14,8 @@ from ktui.adapters.sandbox.artifacts.downloads import class_path
 from ktui.adapters.sandbox.artifacts.java import find_java
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
-from ktui.adapters.sandbox.locked_jars import release_of
-from ktui.adapters.sandbox.spec import Mode
+from ktui.adapters.sandbox.locked_jars import release_name
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.real import WITHIN_S, Real
 from tests.integration.test_group_changes import Group
 
@@ -94,7 +94,9 @@ def test_offsets_are_saved_and_set_again(group: Group, tmp_path: Path) -> None:
 
 @pytest.mark.matrix
 def test_kafkas_own_tool_reads_what_is_exported_and_the_other_way_round(group: Group, tmp_path: Path) -> None:
-    runtime = Runtime(find_java(), Mode.ZOOKEEPER, class_path(release_of(WITH_TOOL), lambda line: None))
+    runtime = Runtime(
+        find_java(), SandboxMode.ZOOKEEPER, class_path(release_name(WITH_TOOL), lambda line: None)
+    )
 
     def tool(*words: str) -> str:
         command = [

@@ -16,12 +16,12 @@ from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
 from ktui.adapters.groups.model import GroupType
-from ktui.adapters.groups.past.events import PastKind, events_of
+from ktui.adapters.groups.past.events import GroupEventKind, group_events
 from ktui.adapters.groups.past.history import GroupHistory, read_history
-from ktui.adapters.groups.past.log_reading import ReadLimits, read_past
-from ktui.adapters.groups.past.model import GroupPast
+from ktui.adapters.groups.past.log_reading import ReadLimits, read_group_log
+from ktui.adapters.groups.past.model import GroupLog
 from ktui.adapters.live.one_round import OpenCluster, open_cluster
-from ktui.adapters.sandbox.spec import Mode
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.lone_node import lone_node
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.independent import Librdkafka, wait_until
@@ -51,15 +51,17 @@ T = TypeVar("T")
 
 @pytest.fixture(
     scope="module",
-    params=[pytest.param(mode, marks=getattr(pytest.mark, mode.value), id=mode.value) for mode in Mode],
+    params=[
+        pytest.param(mode, marks=getattr(pytest.mark, mode.value), id=mode.value) for mode in SandboxMode
+    ],
 )
-def mode(request: pytest.FixtureRequest) -> Mode:
-    made: Mode = request.param
+def mode(request: pytest.FixtureRequest) -> SandboxMode:
+    made: SandboxMode = request.param
     return made
 
 
 @pytest.fixture(scope="module")
-def real(mode: Mode, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Real]:
+def real(mode: SandboxMode, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Real]:
     folder = tmp_path_factory.mktemp("past")
     with lone_node(mode, folder, PROPERTIES) as node:
         made = Real(node, folder, Librdkafka(node.inner))  # type: ignore[arg-type]
@@ -78,8 +80,8 @@ def asked(real: Real, ask: Callable[[OpenCluster], Awaitable[T]]) -> T:
     return asyncio.run(connect())
 
 
-def past_of(real: Real, group: str) -> GroupPast:
-    return asked(real, lambda cluster: read_past(cluster.pool, group))
+def past_of(real: Real, group: str) -> GroupLog:
+    return asked(real, lambda cluster: read_group_log(cluster.pool, group))
 
 
 def history_of(real: Real, group: str) -> GroupHistory:
@@ -117,9 +119,9 @@ def test_commits_are_found_where_the_coordinator_wrote_them(real: Real, group: s
 
 @pytest.mark.thorough_except("kraft-classic")
 @pytest.mark.parametrize("protocol", ["classic", "consumer"])
-def test_the_lag_of_the_past_is_what_its_consumer_saw(real: Real, mode: Mode, protocol: str) -> None:
+def test_the_lag_of_the_past_is_what_its_consumer_saw(real: Real, mode: SandboxMode, protocol: str) -> None:
     """It reads for a while, then stands still, then reads up; nobody looks before it is gone."""
-    if protocol == "consumer" and mode is Mode.ZOOKEEPER:
+    if protocol == "consumer" and mode is SandboxMode.ZOOKEEPER:
         pytest.skip("these brokers do not know the protocol")
     topic = group = f"watched-{uuid4()}"
     real.client.create(topic, 2)
@@ -191,27 +193,27 @@ def test_ends_of_transactions_and_what_was_deleted_are_no_lag(real: Real) -> Non
 
 
 @pytest.mark.matrix
-def test_a_static_member_restarts_and_a_group_changes_its_protocol(real: Real, mode: Mode) -> None:
+def test_a_static_member_restarts_and_a_group_changes_its_protocol(real: Real, mode: SandboxMode) -> None:
     topic = f"again-{uuid4()}"
     real.client.create(topic, 1)
 
-    def kinds(group: str, *settings: dict[str, str]) -> list[tuple[PastKind, GroupType | None]]:
+    def kinds(group: str, *settings: dict[str, str]) -> list[tuple[GroupEventKind, GroupType | None]]:
         for some in settings:
             with closing(consumer_of(real, f"{group}-{topic}", **some)) as consumer:
                 consumer.subscribe([topic])
                 wait_until(lambda: consumer.poll(0.1) is None and consumer.assignment(), WITHIN_S, "it reads")
-        told = [(event.kind, event.new_type) for event in events_of(history_of(real, f"{group}-{topic}"))]
+        told = [(event.kind, event.new_type) for event in group_events(history_of(real, f"{group}-{topic}"))]
         # Of a log that others have had compacted the beginning is not known.
-        return [one for one in told if one[0] is not PastKind.CREATED]
+        return [one for one in told if one[0] is not GroupEventKind.CREATED]
 
     static = {"group.instance.id": "one"}
-    moved = (PastKind.REBALANCED, None)
-    assert kinds("static", static, static) == [moved, (PastKind.RESTARTED, None)]
-    if mode is Mode.KRAFT:
+    moved = (GroupEventKind.REBALANCED, None)
+    assert kinds("static", static, static) == [moved, (GroupEventKind.RESTARTED, None)]
+    if mode is SandboxMode.KRAFT:
         changed = kinds("moved", {}, {"group.protocol": "consumer"}, {})
-        assert changed[:3] == [moved, moved, (PastKind.CHANGED_TYPE, GroupType.CONSUMER)]
-        assert (PastKind.CHANGED_TYPE, GroupType.CLASSIC) in changed[3:]
-        assert PastKind.DELETED not in {kind for kind, _ in changed}
+        assert changed[:3] == [moved, moved, (GroupEventKind.CHANGED_TYPE, GroupType.CONSUMER)]
+        assert (GroupEventKind.CHANGED_TYPE, GroupType.CLASSIC) in changed[3:]
+        assert GroupEventKind.DELETED not in {kind for kind, _ in changed}
 
 
 @pytest.mark.matrix
@@ -234,20 +236,22 @@ def test_all_commits_are_found_that_compaction_has_left_alone(real: Real) -> Non
     consumer.close()
     assert 100 <= len(found) < len(made)
     assert found[1:] == made[1 - len(found) :]
-    few = asked(real, lambda cluster: read_past(cluster.pool, group, limits=ReadLimits(most_bytes=1 << 18)))
+    few = asked(
+        real, lambda cluster: read_group_log(cluster.pool, group, limits=ReadLimits(most_bytes=1 << 18))
+    )
     assert few.read_bytes < 2 << 18
     assert 0 < len(few.commits["read", 0]) < len(found)
     assert "only the newest" in (few.reason or "")
 
 
-def test_every_record_that_kafka_wrote_for_itself_is_read(real: Real, mode: Mode) -> None:
+def test_every_record_that_kafka_wrote_for_itself_is_read(real: Real, mode: SandboxMode) -> None:
     """Those of all kinds of groups, and of a transaction that commits offsets."""
     topic = f"own-{uuid4()}"
     real.client.create(topic, 1)
     port = int(real.cluster.bootstrap_servers.rpartition(":")[2])
     consumer = consumer_of(real, f"{topic}-txn", **{"enable.auto.commit": "false"})
     commit_in_transaction(real, consumer, topic)
-    if mode is Mode.KRAFT:
+    if mode is SandboxMode.KRAFT:
         newer = consumer_of(real, f"{topic}-new", **{"group.protocol": "consumer"})
         newer.subscribe([topic])
         wait_until(lambda: newer.poll(0.1) is None and newer.assignment(), WITHIN_S, "it has partitions")
@@ -268,7 +272,7 @@ def test_every_record_that_kafka_wrote_for_itself_is_read(real: Real, mode: Mode
             assert record["value"] is None or "value" in record["decoded"], record
             kinds.add(record["decoded"]["key"]["type"])
     assert {"OffsetCommit", "GroupMetadata", "Transaction"} <= kinds
-    if mode is Mode.KRAFT:
+    if mode is SandboxMode.KRAFT:
         assert {"ConsumerGroupMemberMetadata", "ShareGroupMemberMetadata", "StreamsGroupTopology"} <= kinds
 
 

@@ -10,9 +10,9 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 
 from ktui.adapters.groups import judgement, lag, problems, rounds, watcher
 from ktui.adapters.groups.model import LagStatus
-from ktui.adapters.groups.view import Wanted
+from ktui.adapters.groups.view import GroupInterest
 from ktui.adapters.live.feed import Feed
-from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.live.picture import ClusterState
 from ktui.adapters.problems.model import Severity
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import wait_until
@@ -41,7 +41,7 @@ def hurried(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.usefixtures("hurried")
 def test_a_stuck_group_is_wrong_until_it_gets_on(cluster: Sandbox) -> None:
     """Nobody looks at groups meanwhile."""
-    pictures: list[ClusterPicture] = []
+    pictures: list[ClusterState] = []
     with SickGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic(2)
         groups.fill(name, {0: 20, 1: 20})
@@ -72,9 +72,9 @@ def feed(cluster: Sandbox, hurried: None) -> Feed:
 
 
 @pytest.fixture
-def picture(feed: Feed) -> Iterator[Callable[[], ClusterPicture]]:
+def picture(feed: Feed) -> Iterator[Callable[[], ClusterState]]:
     """Run the feed, and return its newest picture."""
-    pictures = [ClusterPicture()]
+    pictures = [ClusterState()]
     feed.start(pictures.append)
     yield lambda: pictures[-1]
     feed.stop()
@@ -92,7 +92,7 @@ def commit(servers: str, name: str, *offsets: int) -> None:
 
 @pytest.mark.matrix
 def test_a_group_whose_consumers_are_gone_is_critical(
-    cluster: Sandbox, picture: Callable[[], ClusterPicture], monkeypatch: pytest.MonkeyPatch
+    cluster: Sandbox, picture: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for module in (judgement, problems):
         monkeypatch.setattr(module, "LATE_S", QUICK_S)
@@ -118,7 +118,7 @@ def test_a_group_whose_consumers_are_gone_is_critical(
 
 @pytest.mark.matrix
 def test_records_dated_in_the_future_are_as_old_as_they_were_seen_waiting(
-    cluster: Sandbox, picture: Callable[[], ClusterPicture]
+    cluster: Sandbox, picture: Callable[[], ClusterState]
 ) -> None:
     with SickGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic()
@@ -140,15 +140,15 @@ def test_records_dated_in_the_future_are_as_old_as_they_were_seen_waiting(
 
 @pytest.mark.matrix
 def test_commits_that_stop_before_the_last_record_of_each_partition_are_a_note(
-    cluster: Sandbox, feed: Feed, picture: Callable[[], ClusterPicture], monkeypatch: pytest.MonkeyPatch
+    cluster: Sandbox, feed: Feed, picture: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(lag, "READ_AGAIN_S", QUICK_S)
+    monkeypatch.setattr(lag, "REFETCH_INTERVAL_S", QUICK_S)
     with SickGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic(2)
         groups.fill(name, {0: 5, 1: 5})
         wait_until(lambda: groups.committed(name, 0) is not None, SERVER_PATIENCE_S, "it has a coordinator")
         commit(cluster.bootstrap_servers, name, 2, 2)
-        feed.look_at_groups(Wanted(has_list=True, groups=frozenset({name})))
+        feed.look_at_groups(GroupInterest(has_list=True, groups=frozenset({name})))
 
         def is_watched() -> bool:
             detail = picture().groups.details.get(name)

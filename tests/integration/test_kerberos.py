@@ -10,7 +10,7 @@ import pytest
 
 from ktui.adapters.sandbox import launch
 from ktui.adapters.sandbox.listeners import ADMIN
-from ktui.adapters.sandbox.spec import HOST, Mode
+from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.integration import kdc
 from tests.integration.kdc import REALM, Centre
 from tests.integration.secured import Secured
@@ -47,7 +47,11 @@ def kerberized(centre: Centre, tmp_path_factory: pytest.TempPathFactory) -> Iter
     names = ("KRB5_CONFIG", "KRB5CCNAME")
     env = {name: centre.env[name] for name in names}
     made = Secured(
-        Mode.KRAFT, tmp_path_factory.mktemp("secured"), tmp_path_factory.mktemp("state"), env, properties
+        SandboxMode.KRAFT,
+        tmp_path_factory.mktemp("secured"),
+        tmp_path_factory.mktemp("state"),
+        env,
+        properties,
     )
     with pytest.MonkeyPatch.context() as patch:
         realm = f"-Djava.security.krb5.conf={centre.config}"

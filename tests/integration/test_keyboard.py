@@ -12,15 +12,15 @@ import pytest
 from confluent_kafka import Consumer
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = pytest.mark.integration
 
 KINDS: Final = [
-    pytest.param(Mode.KRAFT, marks=pytest.mark.kraft, id="kraft"),
-    pytest.param(Mode.ZOOKEEPER, marks=pytest.mark.zookeeper, id="zookeeper"),
+    pytest.param(SandboxMode.KRAFT, marks=pytest.mark.kraft, id="kraft"),
+    pytest.param(SandboxMode.ZOOKEEPER, marks=pytest.mark.zookeeper, id="zookeeper"),
 ]
 BROKERS: Final = 2
 FORM: Final = "Create a topic"

@@ -15,10 +15,10 @@ import pytest
 
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.connectors import problems
-from ktui.adapters.problems.model import Act, Problem
+from ktui.adapters.problems.model import Problem, SuggestedAction
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.connect.practice import FAILING_SINK
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.connect_worker import WithConnect
 from tests.support.figures import Report
 from tests.support.live import Live, target
@@ -75,7 +75,7 @@ def test_a_task_and_a_connector_fail_and_are_mended(connect: WithConnect, consol
     connect.wait_for(FAILING_SINK, "RUNNING", "FAILED")
     row = f"red task-failed:{FAILING_SINK}"
     failed = console.wait("a task has failed before", row)[row]
-    assert (failed.effect.tasks_running, failed.effect.tasks, failed.next) == (0, 1, Act.RESTART)
+    assert (failed.effect.tasks_running, failed.effect.tasks, failed.next) == (0, 1, SuggestedAction.RESTART)
     assert "Unrecognized token 'shipment'" in (failed.reason or "")
     since = status(connect)[row]["since"]
     assert since is not None, "the topic of the workers' states tells"
@@ -95,7 +95,7 @@ def test_a_worker_is_gone_and_its_connectors_are_said_to_run(
     connect: WithConnect, console: Console, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """It turns red when it does not come back, and nothing new is told then."""
-    monkeypatch.setattr(problems, "RESTART_S", GONE_S)
+    monkeypatch.setattr(problems, "RESTART_GRACE_S", GONE_S)
     connect.real.done("connector", "edit", FAILING_SINK, TEXT, *connect.at)
     two = Sandbox(replace(connect.spec, connect_workers=2))
     two.up()
@@ -111,13 +111,13 @@ def test_a_worker_is_gone_and_its_connectors_are_said_to_run(
         for name, (own, *tasks) in places.items()
         if own == gone and gone not in tasks
     ]
-    two.inject_fault(Fault.KILL, "connect-2")
+    two.inject_fault(FaultAction.KILL, "connect-2")
     rows = console.wait("its worker is killed", *still, *(f"amber {key}" for key in lost))
     assert {(one.next, one.reason) for one in rows.values()} == {
-        (Act.WAIT, f"its worker {gone} is gone, and no other worker has taken over yet")
+        (SuggestedAction.WAIT, f"its worker {gone} is gone, and no other worker has taken over yet")
     }
     rows = console.wait("it does not come back", *still, *(f"red {key}" for key in lost))
-    assert {one.next for one in rows.values()} == {Act.START}
+    assert {one.next for one in rows.values()} == {SuggestedAction.START}
     assert {*status(connect)} == {*rows}
     console.wait("the other worker has taken over")
 

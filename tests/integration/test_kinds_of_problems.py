@@ -15,9 +15,9 @@ from confluent_kafka import Producer
 
 from ktui.adapters.cluster.disks import copies
 from ktui.adapters.polling import mode_and_log_dirs, throttles
-from ktui.adapters.problems.model import Act, Kind
+from ktui.adapters.problems.model import ProblemKind, SuggestedAction
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.watching import Watcher, watching, watching_brokers
 from tests.support.figures import Report
 from tests.support.live import target
@@ -38,7 +38,7 @@ def _often(monkeypatch: pytest.MonkeyPatch) -> None:
     """What is asked once a minute is asked every two seconds, and a move is stuck after five."""
     monkeypatch.setattr(throttles, "PERIOD_S", OFTEN_S)
     monkeypatch.setattr(mode_and_log_dirs, "LOG_DIRS_PERIOD_S", OFTEN_S)
-    monkeypatch.setattr(copies, "STUCK_S", 2 * OFTEN_S)
+    monkeypatch.setattr(copies, "STALLED_AFTER_S", 2 * OFTEN_S)
 
 
 @pytest.fixture
@@ -86,15 +86,15 @@ def fill(watcher: Watcher, *topics: str) -> None:
 @pytest.mark.usefixtures("spread")
 def test_a_broker_says_goodbye(watcher: Watcher) -> None:
     cluster = watcher.real.cluster
-    cluster.inject_fault(Fault.STOP, "broker-3")
+    cluster.inject_fault(FaultAction.STOP, "broker-3")
     (problem,) = watcher.wait("a broker says goodbye", "amber broker-missing:3").counted_problems
-    assert (problem.next, problem.is_at_least, problem.effect.offline) == (Act.START, False, 0)
+    assert (problem.next, problem.is_at_least, problem.effect.offline) == (SuggestedAction.START, False, 0)
     (told,) = watcher.status().values()
     assert (told["key"], told["severity"], told["next"]) == ("broker-missing:3", "amber", "start broker 3")
     watcher.comes_late("amber broker-missing:3")
     if cluster.zookeeper is None:
         watcher.comes_late("amber broker-missing:3", live_log=True)
-    cluster.inject_fault(Fault.RESTART, "broker-3")
+    cluster.inject_fault(FaultAction.RESTART, "broker-3")
     watcher.wait("it is back")
     assert not watcher.status()
 
@@ -102,11 +102,11 @@ def test_a_broker_says_goodbye(watcher: Watcher) -> None:
 @pytest.mark.usefixtures("spread")
 def test_a_broker_hangs(watcher: Watcher) -> None:
     cluster = watcher.real.cluster
-    cluster.inject_fault(Fault.HANG, "broker-3")
+    cluster.inject_fault(FaultAction.HANG, "broker-3")
     watcher.wait("a broker hangs", "amber broker-missing:3")
     assert [*watcher.status()] == ["amber broker-missing:3"]
     watcher.comes_late("amber broker-missing:3")
-    cluster.inject_fault(Fault.RESUME, "broker-3")
+    cluster.inject_fault(FaultAction.RESUME, "broker-3")
     watcher.wait("it goes on")
 
 
@@ -120,16 +120,16 @@ def test_copies_come_back_slowly(watcher: Watcher, throttled: Watcher) -> None:
     try:
         slow_down(watcher, *topics)
         watcher.wait("a throttle is left", slowed)
-        real.cluster.inject_fault(Fault.KILL, "broker-3")
+        real.cluster.inject_fault(FaultAction.KILL, "broker-3")
         watcher.wait("a broker is killed", "amber broker-missing:3", slowed)
         fill(watcher, *topics)
-        real.cluster.inject_fault(Fault.RESTART, "broker-3")
+        real.cluster.inject_fault(FaultAction.RESTART, "broker-3")
         real.done("config", "set", "--topic", "refusing", "min.insync.replicas=3")
         wrong = ("red under-min-isr:refusing", "amber under-replicated:lagging", slowed)
         view = watcher.wait("copies come back slowly", *wrong)
         refusing, lagging = (view.by_key[each.split()[1]] for each in wrong[:2])
-        assert (refusing.effect.refuse_writes, refusing.next) == (1, Act.LOOK)
-        assert (lagging.effect.partitions, lagging.next) == (1, Act.WAIT)
+        assert (refusing.effect.refuse_writes, refusing.next) == (1, SuggestedAction.LOOK)
+        assert (lagging.effect.partitions, lagging.next) == (1, SuggestedAction.WAIT)
         assert {*watcher.status()} == {*wrong}
         watcher.comes_late(*wrong)
         real.done(*shlex.split(watcher.status()[slowed]["next"])[1:])
@@ -172,10 +172,10 @@ def test_a_topic_has_one_copy(watcher: Watcher) -> None:
 def test_leaders_are_away(watcher: Watcher) -> None:
     watcher.real.client.create("led", assignment=[[1, 2], [1, 3]])
     try:
-        watcher.real.cluster.inject_fault(Fault.RESTART, "broker-1")
+        watcher.real.cluster.inject_fault(FaultAction.RESTART, "broker-1")
         view = watcher.wait_for(
             "leaders are away",
-            lambda view: not view.counted_problems and str(Kind.LEADERS_AWAY) in view.by_key,
+            lambda view: not view.counted_problems and str(ProblemKind.LEADERS_AWAY) in view.by_key,
         )
         assert (view.by_key["leaders-away"].effect.count or 0) >= 2
         told = watcher.listed()["leaders-away"]
@@ -194,13 +194,13 @@ def test_a_deletion_waits(healed: Sandbox, tmp_path: Path, report: Report) -> No
     of = target(healed.bootstrap_servers, zookeeper=healed.zookeeper)
     for watcher in watching(healed, of, tmp_path, report, "-z", healed.zookeeper):
         watcher.real.client.create("doomed", 1, 3)
-        healed.inject_fault(Fault.STOP, "broker-3")
+        healed.inject_fault(FaultAction.STOP, "broker-3")
         watcher.wait("a broker says goodbye", "amber broker-missing:3")
         watcher.real.ktui("topic", "delete", "doomed", "--confirm", "doomed")
         view = watcher.wait_for("a deletion waits", lambda view: "deletion-waits:doomed" in view.by_key)
         assert view.by_key["deletion-waits:doomed"].explained_by == "broker-missing:3"
         assert watcher.listed()["deletion-waits:doomed"]["explained_by"] == "broker-missing:3"
-        healed.inject_fault(Fault.RESTART, "broker-3")
+        healed.inject_fault(FaultAction.RESTART, "broker-3")
         watcher.wait_for(
             "it is done",
             lambda view: not view.counted_problems and "deletion-waits:doomed" not in view.by_key,

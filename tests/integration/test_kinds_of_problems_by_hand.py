@@ -13,11 +13,11 @@ from typing import Final
 import pytest
 
 from ktui.adapters.polling import mode_and_log_dirs
-from ktui.adapters.problems.model import Act
+from ktui.adapters.problems.model import SuggestedAction
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.layout import new_id
-from ktui.adapters.sandbox.security.authority import Authority, Leaf
-from ktui.adapters.sandbox.spec import HOST, Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.security.authority import CertificateAuthority, CertificateSpec
+from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
 from tests.integration.broker_by_hand import by_hand, cut_off
 from tests.integration.secured import Secured
 from tests.integration.watching import Watcher, row, watching, watching_brokers
@@ -29,7 +29,7 @@ pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 OFTEN_S: Final = 2.0
 SPREAD: Final = 4
 """Partitions: a broker gives some of them to each of its disks."""
-VERSIONS: Final = {Mode.KRAFT: ("4.0", "4.4"), Mode.ZOOKEEPER: ("3.6", "3.9")}
+VERSIONS: Final = {SandboxMode.KRAFT: ("4.0", "4.4"), SandboxMode.ZOOKEEPER: ("3.6", "3.9")}
 """Of the cluster, and of a broker that is upgraded."""
 
 
@@ -37,7 +37,7 @@ VERSIONS: Final = {Mode.KRAFT: ("4.0", "4.4"), Mode.ZOOKEEPER: ("3.6", "3.9")}
 def _often(monkeypatch: pytest.MonkeyPatch) -> None:
     """Brokers are asked for their disks and versions every two seconds."""
     monkeypatch.setattr(mode_and_log_dirs, "LOG_DIRS_PERIOD_S", OFTEN_S)
-    monkeypatch.setattr(mode_and_log_dirs, "KIND_PERIOD_S", OFTEN_S)
+    monkeypatch.setattr(mode_and_log_dirs, "MODE_PERIOD_S", OFTEN_S)
 
 
 @pytest.fixture
@@ -104,28 +104,29 @@ def test_a_broker_is_fenced(watcher: Watcher, tmp_path: Path) -> None:
         watcher.wait("a broker is somewhere else")
         to_controllers.close()
         (problem,) = watcher.wait("no controller hears of it", "amber broker-fenced:3").counted_problems
-        assert problem.next is Act.LOOK
+        assert problem.next is SuggestedAction.LOOK
         assert [*watcher.status()] == ["amber broker-fenced:3"]
         watcher.comes_late("amber broker-fenced:3")
-    watcher.real.cluster.inject_fault(Fault.RESTART, "broker-3")
+    watcher.real.cluster.inject_fault(FaultAction.RESTART, "broker-3")
     watcher.wait("it is back")
 
 
 @pytest.mark.parametrize(
-    "mode", [pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in Mode]
+    "mode",
+    [pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode],
 )
-def test_versions_differ(mode: Mode, tmp_path: Path, report: Report) -> None:
+def test_versions_differ(mode: SandboxMode, tmp_path: Path, report: Report) -> None:
     older, newer = VERSIONS[mode]
     spec = SandboxSpec(mode, tmp_path / "cluster", 2, 1, kafka_version=older)
     with _up(spec) as cluster:
         for watcher in watching_brokers(cluster, tmp_path, report):
-            level = {"inter.broker.protocol.version": older} if mode is Mode.ZOOKEEPER else {}
+            level = {"inter.broker.protocol.version": older} if mode is SandboxMode.ZOOKEEPER else {}
             with by_hand(cluster, 2, level, version=newer):
                 view = watcher.wait_for("versions differ", lambda view: "versions-differ" in view.by_key)
                 assert not view.counted_problems
                 assert newer in str(view.by_key["versions-differ"].reason)
                 assert watcher.listed()["versions-differ"]["severity"] == "note"
-            cluster.inject_fault(Fault.RESTART, "broker-2")
+            cluster.inject_fault(FaultAction.RESTART, "broker-2")
             watcher.wait_for(
                 "they are the same",
                 lambda view: not view.counted_problems and "versions-differ" not in view.by_key,
@@ -144,11 +145,11 @@ def _up(spec: SandboxSpec) -> Iterator[Sandbox]:
 
 def test_a_certificate_ends(secured: Secured, tmp_path: Path, report: Report) -> None:
     cluster, listener = secured.sandbox, "ENDING"
-    authority = Authority(secured.file("authority.pem").parent)
+    authority = CertificateAuthority(secured.file("authority.pem").parent)
 
     def renew(days: int) -> None:
-        authority.issue(Leaf("ending", "server", (f"IP:{HOST}",), first_day=-100, last_day=days))
-        cluster.inject_fault(Fault.RESTART, "broker-1")
+        authority.issue(CertificateSpec("ending", "server", (f"IP:{HOST}",), first_day=-100, last_day=days))
+        cluster.inject_fault(FaultAction.RESTART, "broker-1")
 
     renew(400)
     of = secured.target(listener, secured.way("tls"))
@@ -162,7 +163,7 @@ def test_a_certificate_ends(secured: Secured, tmp_path: Path, report: Report) ->
                 lambda view, severity=severity: [str(one.severity) for one in view.wrong] == [severity],
             )
             (problem,) = view.counted_problems
-            assert (problem.kind, problem.next) == ("certificate-ends", Act.RENEW)
+            assert (problem.kind, problem.next) == ("certificate-ends", SuggestedAction.RENEW)
             assert (problem.effect.left_s or 0) // 86_400 == days - 1
             assert [*watcher.status()] == [f"{severity} {problem.key}"]
         renew(400)

@@ -13,8 +13,8 @@ import psutil
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Mode, Role
-from ktui.tui.problems.verdict import verdict
+from ktui.adapters.sandbox.spec import Role, SandboxMode
+from ktui.tui.problems.verdict import health_verdict
 from ktui.widgets.text.cells import Tone
 from tests.integration.watching import Watcher, watching_brokers
 from tests.support.figures import Report
@@ -31,7 +31,7 @@ KTUI: Final = (sys.executable, "-m", "ktui", "sandbox")
 
 
 @pytest.fixture(
-    params=[pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in Mode]
+    params=[pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode]
 )
 def watcher(
     request: pytest.FixtureRequest, tmp_path: Path, report: Report, doors: dict[int, psutil.Popen]
@@ -66,7 +66,7 @@ def test_two_of_three_brokers_are_cut_off(watcher: Watcher, doors: dict[int, psu
     for broker in (2, 3):
         doors[broker].send_signal(signal.SIGSTOP)
     watcher.wait_for("two of three brokers are cut off", lambda view: cut <= {*view.not_known})
-    assert verdict(watcher.live.snapshot, watcher.view).tone is not Tone.GOOD
+    assert health_verdict(watcher.live.snapshot, watcher.view).tone is not Tone.GOOD
     watcher.comes_late(not_known=cut)
     assert cut <= {*watcher.told()["not_known"]}
     for broker in (2, 3):

@@ -11,7 +11,7 @@ from uuid import uuid4
 
 import pytest
 
-from ktui.adapters.sandbox.spec import Mode
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.lone_node import lone_node
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.independent import Librdkafka, wait_until
@@ -20,8 +20,8 @@ from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 KINDS: Final = [
-    pytest.param(Mode.KRAFT, marks=pytest.mark.kraft, id="kraft"),
-    pytest.param(Mode.ZOOKEEPER, marks=pytest.mark.zookeeper, id="zookeeper"),
+    pytest.param(SandboxMode.KRAFT, marks=pytest.mark.kraft, id="kraft"),
+    pytest.param(SandboxMode.ZOOKEEPER, marks=pytest.mark.zookeeper, id="zookeeper"),
 ]
 CREATE_TOPICS, DELETE_TOPICS, CREATE_PARTITIONS, ALTER_CONFIGS = 19, 20, 37, 44
 
@@ -49,7 +49,7 @@ def through(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
         CuttingProxy(int(node.outer.rpartition(":")[2]), node.outer_port) as proxy,
     ):
         real = Real(node, folder, Librdkafka(node.inner))  # type: ignore[arg-type]
-        yield Cut(real, proxy, is_zookeeper_mode=request.param is Mode.ZOOKEEPER)
+        yield Cut(real, proxy, is_zookeeper_mode=request.param is SandboxMode.ZOOKEEPER)
 
 
 @pytest.fixture

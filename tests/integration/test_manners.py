@@ -14,7 +14,7 @@ from typing import Final
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.clients.independent import wait_until
 from tests.support.network import strangers
 from tests.support.network.strangers import Forwarder, Stranger
@@ -148,7 +148,7 @@ def test_it_connects_by_itself_when_the_cluster_comes(cluster: Sandbox) -> None:
 @pytest.mark.matrix
 def test_a_hung_broker_is_told_and_every_screen_can_be_visited(healed: Sandbox) -> None:
     with live(healed) as terminal:
-        healed.inject_fault(Fault.HANG, "broker-1")
+        healed.inject_fault(FaultAction.HANG, "broker-1")
         visit_all(terminal)
         terminal.wait_for("▲")
         visit_all(terminal)
@@ -157,7 +157,7 @@ def test_a_hung_broker_is_told_and_every_screen_can_be_visited(healed: Sandbox) 
 
 @pytest.mark.matrix
 def test_a_hung_broker_alone_is_told_and_left(healed: Sandbox) -> None:
-    healed.inject_fault(Fault.HANG, "broker-1")
+    healed.inject_fault(FaultAction.HANG, "broker-1")
     only = healed.bootstrap_servers.split(",")[0]
     with Terminal(
         ktui("-b", only, "--timeout", str(TIMEOUT_S)), columns=80, rows=24, keeps_bytes=True
@@ -171,7 +171,7 @@ def test_a_hung_broker_alone_is_told_and_left(healed: Sandbox) -> None:
 def test_a_lost_zookeeper_is_told_and_left(healed: Sandbox) -> None:
     assert healed.zookeeper is not None
     with live(healed) as terminal:
-        healed.inject_fault(Fault.KILL, "zookeeper-1")
+        healed.inject_fault(FaultAction.KILL, "zookeeper-1")
         terminal.wait_for(lambda lines: any("ookeeper" in line and "▲" in line for line in lines), 60)
         terminal.press("2")
         terminal.wait_for("Brokers", 2)

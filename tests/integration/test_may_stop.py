@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.real import Real
 from tests.integration.test_may_stop_is_true import named, told
 
@@ -33,10 +33,10 @@ def test_a_broker_that_has_just_died_no_longer_counts(real: Real) -> None:
     assert {"stop-one-0"} <= named(node, "offline")
     assert {"stop-two-0"} <= named(node, "refuses-writes")
     assert "stop-three-0" not in named(node, "offline", "refuses-writes")
-    real.cluster.inject_fault(Fault.KILL, "broker-3")
+    real.cluster.inject_fault(FaultAction.KILL, "broker-3")
     node = told(real, "1")[1]
     assert not node["may_stop"]
     assert {"stop-three-0", "stop-two-0"} <= named(node, "refuses-writes")
     assert real.ktui("broker", "may-stop", "1").returncode == 1
-    real.cluster.inject_fault(Fault.RESTART, "broker-3")
+    real.cluster.inject_fault(FaultAction.RESTART, "broker-3")
     assert real.done("broker", "may-stop", "1", "--wait", "2m").startswith("broker 1: yes")

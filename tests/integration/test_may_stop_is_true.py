@@ -13,7 +13,7 @@ from confluent_kafka import KafkaError, KafkaException, Producer
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-defined]
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.clients.suffering import suffering
@@ -61,7 +61,7 @@ class Drawn(NamedTuple):
 
 @pytest.fixture
 def five(tmp_path: Path) -> Iterator[Real]:
-    sandbox = Sandbox(SandboxSpec(Mode.KRAFT, tmp_path / "five", 5, 3, HELD_BACK), is_guarded=True)
+    sandbox = Sandbox(SandboxSpec(SandboxMode.KRAFT, tmp_path / "five", 5, 3, HELD_BACK), is_guarded=True)
     try:
         sandbox.up()
         yield Real.of(sandbox, tmp_path)
@@ -116,7 +116,7 @@ def leave_behind(real: Real, topics: Collection[Drawn]) -> None:
     """While the late brokers are away others take records, and they may copy a byte a second."""
     for broker in LATE:
         real.done("config", "set", "--broker", str(broker), "follower.replication.throttled.rate=1")
-        real.cluster.inject_fault(Fault.STOP, f"broker-{broker}")
+        real.cluster.inject_fault(FaultAction.STOP, f"broker-{broker}")
     wait_until(
         lambda: LATE.isdisjoint(real.client.brokers()), SERVER_PATIENCE_S, "the late brokers are missed"
     )
@@ -154,7 +154,7 @@ def test_each_broker_is_killed_once(five: Real, report: Report) -> None:
             lambda: is_settled(five, topics), 2 * SERVER_PATIENCE_S, "all but the late copies are in sync"
         )
         node = told(five, str(broker))[broker]
-        five.cluster.inject_fault(Fault.KILL, f"broker-{broker}")
+        five.cluster.inject_fault(FaultAction.KILL, f"broker-{broker}")
         wait_until(lambda: broker not in five.client.brokers(), SERVER_PATIENCE_S, f"{broker} is missed")  # noqa: B023
         after = suffering(servers)
         its_own = {
@@ -171,7 +171,7 @@ def test_each_broker_is_killed_once(five: Real, report: Report) -> None:
         warnings |= {reason["kind"] for reason in node["warnings"]}
         figures = f"{len(offline)} offline and {len(refusing)} refusing writes of its {len(its_own)}, as told"
         report(f"may-stop: broker {broker} of 5 killed", figures)
-        five.cluster.inject_fault(Fault.RESTART, f"broker-{broker}")
+        five.cluster.inject_fault(FaultAction.RESTART, f"broker-{broker}")
     assert blocks >= {"offline", "refuses-writes", "may-be-the-cure"}
     assert warnings == {"offline", "refuses-writes"}
 
@@ -179,7 +179,9 @@ def test_each_broker_is_killed_once(five: Real, report: Report) -> None:
 @pytest.mark.parametrize("controllers", [3, 5])
 def test_controllers_are_killed_until_the_next_one_may_not(tmp_path: Path, controllers: int) -> None:
     """The active one each time, and the next question follows at once: amid the election."""
-    sandbox = Sandbox(SandboxSpec(Mode.KRAFT, tmp_path / "few", 1, controllers, PATIENT), is_guarded=True)
+    sandbox = Sandbox(
+        SandboxSpec(SandboxMode.KRAFT, tmp_path / "few", 1, controllers, PATIENT), is_guarded=True
+    )
     try:
         sandbox.up()
         real = Real.of(sandbox, tmp_path)
@@ -187,7 +189,7 @@ def test_controllers_are_killed_until_the_next_one_may_not(tmp_path: Path, contr
         for _ in range((controllers - 1) // 2):
             active = active_one(real, killed)
             assert told(real, str(active), "--wait", "2m")[active]["may_stop"]
-            sandbox.inject_fault(Fault.KILL, f"controller-{active}")
+            sandbox.inject_fault(FaultAction.KILL, f"controller-{active}")
             killed.append(active)
             living = next(node for node in range(101, 101 + controllers) if node not in killed)
             if len(killed) == (controllers - 1) // 2:
@@ -196,7 +198,7 @@ def test_controllers_are_killed_until_the_next_one_may_not(tmp_path: Path, contr
         active_one(real, killed)
         (block,) = told(real, str(living))[living]["blocks"]
         assert (block["kind"], block["waits_for"]) == ("no-majority", sorted(killed))
-        sandbox.inject_fault(Fault.KILL, f"controller-{living}")
+        sandbox.inject_fault(FaultAction.KILL, f"controller-{living}")
         admin = AdminClient({"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0})
         asked = admin.create_topics([NewTopic("undecided", 1, 1)], request_timeout=UNDECIDED_S)
         with pytest.raises(KafkaException) as refused:

@@ -13,7 +13,7 @@ import pytest
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.integration.test_may_stop_is_true import PATIENT, told
 from tests.support.clients.independent import wait_until
@@ -35,13 +35,15 @@ def running(spec: SandboxSpec) -> Iterator[Real]:
 
 async def test_combined_nodes_that_take_the_quorum_with_them_are_missing(tmp_path: Path) -> None:
     """No controller is left to fence them, so the surviving broker keeps listing them."""
-    with running(SandboxSpec(Mode.KRAFT, tmp_path / "cluster", properties=PATIENT, is_combined=True)) as real:
+    with running(
+        SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", properties=PATIENT, is_combined=True)
+    ) as real:
         nodes = told(real, "--wait", "2m")
         assert [(node["role"], node["answer"]) for node in nodes.values()] == [("both", "yes")] * 3
         async with open_cluster(target(real.cluster.bootstrap_servers)) as cluster:
             await cluster.snapshot()
             for name in ("broker-1", "broker-2"):
-                real.cluster.inject_fault(Fault.KILL, name)
+                real.cluster.inject_fault(FaultAction.KILL, name)
             expected = [BrokerState.MISSING, BrokerState.MISSING, BrokerState.UP]
             async with asyncio.timeout(SERVER_PATIENCE_S):
                 while [broker.state for broker in cluster.newest().brokers] != expected:  # noqa: ASYNC110
@@ -52,7 +54,9 @@ async def test_combined_nodes_that_take_the_quorum_with_them_are_missing(tmp_pat
 
 def test_a_migration_needs_the_quorum(tmp_path: Path) -> None:
     patient = {"zookeeper.session.timeout.ms": "10000", **PATIENT}
-    with running(SandboxSpec(Mode.ZOOKEEPER, tmp_path / "cluster", brokers=1, properties=patient)) as real:
+    with running(
+        SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "cluster", brokers=1, properties=patient)
+    ) as real:
         real.client.create("orders")
         status = real.cluster.migrate()
         assert told(real, "1")[1]["unverified"] == ["controller"]
@@ -63,6 +67,6 @@ def test_a_migration_needs_the_quorum(tmp_path: Path) -> None:
 
         wait_until(is_migrating, SERVER_PATIENCE_S, "the KRaft controller has taken over")
         assert told(real, "1", "--wait", "2m", *direct)[1]["answer"] == "yes"
-        real.cluster.inject_fault(Fault.KILL, "controller-101")
+        real.cluster.inject_fault(FaultAction.KILL, "controller-101")
         for options in ((), direct):
             assert not told(real, "1", *options)[1]["may_stop"]

@@ -20,8 +20,8 @@ import pytest
 from confluent_kafka import KafkaError, Message, Producer
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.errors import NodeFailed
-from ktui.adapters.sandbox.spec import Fault, Mode, NodeState, NodeStatus, Role, SandboxSpec
+from ktui.adapters.sandbox.errors import NodeFailedError
+from ktui.adapters.sandbox.spec import FaultAction, NodeState, NodeStatus, Role, SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.integration.test_may_stop_is_true import PATIENT, named
 from tests.support.clients import independent
@@ -39,10 +39,10 @@ SHAPES: Final = ((3, 2), (3, 3), (2, 1), (2, 2), (1, 1))
 EXIT_CODES: Final = {"yes": 0, "no": 1, "unknown": 2}
 KRAFT: Final = {**PATIENT, "broker.heartbeat.interval.ms": "2000"}
 TOPOLOGIES: Final = {
-    "kraft": SandboxSpec(Mode.KRAFT, Path(), properties=KRAFT),
-    "combined": SandboxSpec(Mode.KRAFT, Path(), brokers=4, properties=KRAFT, is_combined=True),
+    "kraft": SandboxSpec(SandboxMode.KRAFT, Path(), properties=KRAFT),
+    "combined": SandboxSpec(SandboxMode.KRAFT, Path(), brokers=4, properties=KRAFT, is_combined=True),
     "zookeeper": SandboxSpec(
-        Mode.ZOOKEEPER,
+        SandboxMode.ZOOKEEPER,
         Path(),
         properties={"replica.lag.time.max.ms": "30000", "zookeeper.session.timeout.ms": "10000"},
     ),
@@ -89,11 +89,11 @@ def test_every_yes_is_safe(
     assert answers["no"] > 0
 
 
-def fault_plans(chance: random.Random, nodes: Sequence[NodeStatus]) -> list[list[tuple[Fault, str]]]:
+def fault_plans(chance: random.Random, nodes: Sequence[NodeStatus]) -> list[list[tuple[FaultAction, str]]]:
     """Return the faults of each round: none, each role killed and hung, and two rounds with two faults."""
     control = [node.name for node in nodes if node.role is not Role.BROKER or node.controller_port]
     brokers = [node.name for node in nodes if node.name not in control]
-    actions = (Fault.KILL, Fault.HANG)
+    actions = (FaultAction.KILL, FaultAction.HANG)
     plans = [[(action, chance.choice(names))] for action in actions for names in (brokers, control)]
     pools = (control if len(control) > 1 else brokers, [node.name for node in nodes])
     plans += [[(chance.choice(actions), name) for name in chance.sample(names, 2)] for names in pools]
@@ -120,7 +120,7 @@ def ask_and_stop(real: Real, chance: random.Random, partitions: Sequence[Partiti
     options = [(), ("-z", zookeeper)] if zookeeper else [()]
     chance.shuffle(options)
     for node, extra in zip(candidates[:VERDICTS_PER_ROUND], cycle(options)):
-        action = chance.choice((Fault.STOP, Fault.KILL))
+        action = chance.choice((FaultAction.STOP, FaultAction.KILL))
         ran = real.ktui("broker", "may-stop", str(node.id), "--json", *extra)
         verdict = json.loads(ran.stdout)["nodes"][0] if ran.stdout else {"answer": "unknown"}
         print(f"  {node.name} {extra[:1]}: {verdict} {ran.stderr}")  # noqa: T201
@@ -183,7 +183,7 @@ def heal(sandbox: Sandbox) -> None:
         try:
             sandbox.up()
             break
-        except NodeFailed:  # a broker exits while its previous ZooKeeper session is still alive
+        except NodeFailedError:  # a broker exits while its previous ZooKeeper session is still alive
             if time.monotonic() > until:
                 raise
     client = Librdkafka(sandbox.bootstrap_servers)

@@ -20,7 +20,7 @@ from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.clients.independent import becomes_so, quorum_leader, wait_until
 from tests.support.clusters.log_workload import LogWorkload
 from tests.support.clusters.made_up_brokers import ControllerSocket, create_topics
@@ -135,15 +135,15 @@ def test_the_log_tells_what_brokers_tell_through_changes_a_broker_s_death_and_a_
         asked, stood = whole_answers(live), noted_states(live)
         work.run(20)
         wait_until_equal(live, healed)
-        healed.inject_fault(Fault.KILL, "broker-2")
+        healed.inject_fault(FaultAction.KILL, "broker-2")
         live.wait(lambda s: s.broker(2).state is BrokerState.MISSING, 60)  # type: ignore[union-attr]
         work.run(10)
         wait_until_equal(live, healed)
         leader = quorum_leader(f"{healed.bootstrap_controllers}")
-        healed.inject_fault(Fault.KILL, f"controller-{leader.id}")
+        healed.inject_fault(FaultAction.KILL, f"controller-{leader.id}")
         live.wait(lambda s: s.controller is not None and s.controller.id != leader.id, 60)
         work.run(10)
-        healed.inject_fault(Fault.RESTART, "broker-2")
+        healed.inject_fault(FaultAction.RESTART, "broker-2")
         wait_until_equal(live, healed)
         assert is_followed(live.snapshot)
         if LogState.STALE not in stood:
@@ -173,14 +173,14 @@ def test_without_a_quorum_brokers_are_asked_and_the_log_goes_on_when_it_is_back(
         nodes = [f"controller-{node}" for node in (101, 102, 103)]
         for node in nodes:
             if not node.endswith(str(leader)):
-                healed.inject_fault(Fault.HANG, node)
+                healed.inject_fault(FaultAction.HANG, node)
         live.wait(lambda s: bool(faults_of(s)), 60)
         assert live.feed.cluster.poll.state.log.state is LogState.STALE
         assert "polling the brokers instead" in faults_of(live.snapshot)[0]
         wait_until_equal(live, healed)
         for node in nodes:
             if not node.endswith(str(leader)):
-                healed.inject_fault(Fault.RESUME, node)
+                healed.inject_fault(FaultAction.RESUME, node)
         live.wait(is_followed, 60)
         work.run(5)
         wait_until_equal(live, healed)
@@ -203,9 +203,9 @@ def test_what_a_cut_off_leader_appended_is_never_shown(healed: Sandbox) -> None:
             lost = f"lost-{time.monotonic_ns()}"
             is_held = _append_while_hung(live, healed, others, port_of(healed, leader), lost)
             if is_held:
-                healed.inject_fault(Fault.KILL, f"controller-{leader}")
+                healed.inject_fault(FaultAction.KILL, f"controller-{leader}")
             for node in others:
-                healed.inject_fault(Fault.RESUME, node)
+                healed.inject_fault(FaultAction.RESUME, node)
             if is_held:
                 break
             live.wait(is_followed, 60)
@@ -224,7 +224,7 @@ def _append_while_hung(live: Live, sandbox: Sandbox, others: list[str], port: in
     """
     follower = live.feed.cluster.sources[0]._follower  # type: ignore[union-attr]
     for node in others:
-        sandbox.inject_fault(Fault.HANG, node)
+        sandbox.inject_fault(FaultAction.HANG, node)
     creating = threading.Thread(target=_create_at, args=(port, name), daemon=True)
     if becomes_so(lambda: follower._tail.next_offset > follower.offset, 5):
         creating.start()

@@ -16,7 +16,7 @@ import pytest
 from ktui.adapters.cluster.events import Gap
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.conftest import heal
 from tests.integration.test_metadata_log import is_followed, log_target, noted_events, wait_until_equal
 from tests.support.clients.independent import quorum_leader, wait_until
@@ -40,7 +40,7 @@ CLEANED_S: Final = 200.0
 @pytest.fixture(scope="module", params=VERSIONS)
 def busy(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sandbox]:
     folder = tmp_path_factory.mktemp(request.param)
-    spec = SandboxSpec(Mode.KRAFT, folder, 3, 3, OFTEN, kafka_version=request.param)
+    spec = SandboxSpec(SandboxMode.KRAFT, folder, 3, 3, OFTEN, kafka_version=request.param)
     sandbox = Sandbox(spec, is_guarded=True)
     try:
         sandbox.up()
@@ -57,11 +57,11 @@ def test_a_long_workload_with_deaths_and_failovers(busy: Sandbox) -> None:
             work.run(40)
             wait_until_equal(live, busy)
             broker = number % 3 + 1
-            busy.inject_fault(Fault.KILL, f"broker-{broker}")
+            busy.inject_fault(FaultAction.KILL, f"broker-{broker}")
             live.wait(lambda s, b=broker: s.broker(b).state is BrokerState.MISSING, 40)  # type: ignore[misc]
             work.run(10)
             leader = quorum_leader(f"{busy.bootstrap_controllers}").id
-            busy.inject_fault(Fault.KILL, f"controller-{leader}")
+            busy.inject_fault(FaultAction.KILL, f"controller-{leader}")
             live.wait(lambda s, x=leader: s.controller is not None and s.controller.id != x, 40)  # type: ignore[misc]
             work.run(10)
             heal(busy)

@@ -13,7 +13,7 @@ from uuid import uuid4
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.conftest import SharedSandboxes
 from tests.support.clients.independent import Librdkafka, PlainZooKeeper
 from tests.support.clients.raw_quorum import RawQuorum
@@ -29,7 +29,7 @@ TAKE_OVER_S = 90.0
 def migrating(sandboxes: SharedSandboxes, tmp_path: Path) -> Iterator[Sandbox]:
     """Two brokers and a ZooKeeper with a topic, and a KRaft controller that is about to take over."""
     sandboxes.stop()
-    sandbox = Sandbox(SandboxSpec(Mode.ZOOKEEPER, tmp_path / "migration", brokers=2), is_guarded=True)
+    sandbox = Sandbox(SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "migration", brokers=2), is_guarded=True)
     sandbox.up()
     Librdkafka(sandbox.bootstrap_servers).create("before", 3, 2)
     sandbox.migrate()

@@ -26,7 +26,7 @@ from kio.schema.alter_client_quotas.v1 import response as quota_response
 from kio.static.primitive import f64
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.made_up_brokers import ControllerSocket
 from tests.support.patience import SERVER_PATIENCE_S
@@ -35,12 +35,12 @@ from tests.support.programs.terminal import Terminal, ktui
 pytestmark = pytest.mark.integration
 
 AUTHORIZERS: Final = {
-    Mode.KRAFT: "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-    Mode.ZOOKEEPER: "kafka.security.authorizer.AclAuthorizer",
+    SandboxMode.KRAFT: "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    SandboxMode.ZOOKEEPER: "kafka.security.authorizer.AclAuthorizer",
 }
 KINDS: Final = [
-    pytest.param(Mode.KRAFT, marks=pytest.mark.kraft, id="kraft"),
-    pytest.param(Mode.ZOOKEEPER, marks=pytest.mark.zookeeper, id="zookeeper"),
+    pytest.param(SandboxMode.KRAFT, marks=pytest.mark.kraft, id="kraft"),
+    pytest.param(SandboxMode.ZOOKEEPER, marks=pytest.mark.zookeeper, id="zookeeper"),
 ]
 GUARDED: Final = "guarded"
 NEW: Final = "guarded-new"

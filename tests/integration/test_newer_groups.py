@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from confluent_kafka import TopicPartition
 
-from ktui.adapters.sandbox.spec import Mode
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.lone_node import lone_node
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.independent import Librdkafka, wait_until
@@ -29,7 +29,7 @@ PROPERTIES = {
 @pytest.fixture(scope="module")
 def real(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Real]:
     folder = tmp_path_factory.mktemp("newer")
-    with lone_node(Mode.KRAFT, folder, PROPERTIES) as node:
+    with lone_node(SandboxMode.KRAFT, folder, PROPERTIES) as node:
         made = Real(node, folder, Librdkafka(node.inner))  # type: ignore[arg-type]
         make_the_topic_of_offsets(made)
         yield made

@@ -6,17 +6,17 @@ from collections.abc import Callable
 
 import pytest
 
-from ktui.adapters.problems.book import ProblemsView
-from ktui.adapters.problems.model import Kind
+from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.problems.model import ProblemKind
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.live import Live, is_whole, target
 
 SOON_S = 20.0
 HEALED_S = 60.0
 
 
-def wait_for(live: Live, fact: Callable[[ProblemsView], object], within_s: float) -> ProblemsView:
+def wait_for(live: Live, fact: Callable[[ProblemsSnapshot], object], within_s: float) -> ProblemsSnapshot:
     live.wait(lambda _: bool(fact(live.feed.picture.problems)), within_s)
     return live.feed.picture.problems
 
@@ -27,11 +27,11 @@ def test_two_of_three_controllers_are_killed_and_come_back(healed: Sandbox) -> N
     with Live(target(healed.bootstrap_servers)) as live:
         live.wait(is_whole)
         wait_for(live, lambda view: not view.counted_problems, HEALED_S)
-        healed.inject_fault(Fault.KILL, "controller-102")
+        healed.inject_fault(FaultAction.KILL, "controller-102")
         view = wait_for(live, lambda view: "controller-missing:102" in view.by_key, SOON_S)
         assert view.worst is not None
         assert view.worst.effect.may_fail == 0
-        healed.inject_fault(Fault.KILL, "controller-101")
+        healed.inject_fault(FaultAction.KILL, "controller-101")
         view = wait_for(live, lambda view: view.worst and len(view.worst.about.controllers) == 2, SOON_S)
         assert [problem.key for problem in view.counted_problems] == ["no-controller"]
         assert view.by_key["controller-missing:102"].reason == "connection refused"
@@ -42,8 +42,8 @@ def test_two_of_three_controllers_are_killed_and_come_back(healed: Sandbox) -> N
             came = wait_for(late, lambda view: view.worst and view.worst.about.controllers, SOON_S)
             assert came.worst is not None
             assert came.worst.about.controllers == (101, 102)
-        healed.inject_fault(Fault.RESTART, "controller-101")
-        healed.inject_fault(Fault.RESTART, "controller-102")
+        healed.inject_fault(FaultAction.RESTART, "controller-101")
+        healed.inject_fault(FaultAction.RESTART, "controller-102")
         wait_for(live, lambda view: not view.counted_problems, HEALED_S)
 
 
@@ -53,8 +53,8 @@ def test_zookeeper_is_killed_and_comes_back(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers, zookeeper=healed.zookeeper)) as live:
         live.wait(is_whole)
         wait_for(live, lambda view: not view.counted_problems, HEALED_S)
-        healed.inject_fault(Fault.KILL, "zookeeper-1")
+        healed.inject_fault(FaultAction.KILL, "zookeeper-1")
         view = wait_for(live, lambda view: view.counted_problems, SOON_S)
-        assert [problem.kind for problem in view.counted_problems] == [Kind.ZOOKEEPER_UNREACHABLE]
-        healed.inject_fault(Fault.RESTART, "zookeeper-1")
+        assert [problem.kind for problem in view.counted_problems] == [ProblemKind.ZOOKEEPER_UNREACHABLE]
+        healed.inject_fault(FaultAction.RESTART, "zookeeper-1")
         wait_for(live, lambda view: not view.counted_problems, HEALED_S)

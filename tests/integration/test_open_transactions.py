@@ -17,7 +17,7 @@ from ktui.adapters.client.batches.builder import BatchBuilder, ProducerId
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.produce import add_partitions, init_producer_id, produce
 from ktui.adapters.live.one_round import open_cluster
-from ktui.adapters.sandbox.spec import Mode
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
 from tests.support.clients.sick_groups import Transaction
@@ -32,7 +32,9 @@ UNISSUED_ID: Final = 987_654_321
 
 @pytest.fixture(
     scope="module",
-    params=[pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in Mode],
+    params=[
+        pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode
+    ],
 )
 def broker(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secured]:
     """One broker with an authorizer. Like brokers before 3.6, it accepts writes that the coordinator does not know."""

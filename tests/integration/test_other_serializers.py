@@ -15,7 +15,7 @@ from confluent_kafka.schema_registry.protobuf import ProtobufDeserializer, Proto
 from confluent_kafka.serialization import MessageField, SerializationContext
 from google.protobuf import json_format, message_factory
 
-from ktui.adapters.records.decoding.protobuf import file_of
+from ktui.adapters.records.decoding.protobuf import build_file_descriptor
 from ktui.adapters.records.decoding.registry_client import RegistryClient
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.apicurio import Apicurio, apicurio
@@ -98,7 +98,7 @@ class Serdes:
             self.read = JSONDeserializer(schema, schema_registry_client=client, conf=BY_TOPIC)
             self.write = JSONSerializer(schema, client, conf=LATEST)
         else:
-            file, _ = file_of(RegistryClient(registry.url, 10).schema(number))
+            file, _ = build_file_descriptor(RegistryClient(registry.url, 10).schema(number))
             order = message_factory.GetMessageClass(file.message_types_by_name["Order"])
             read = ProtobufDeserializer(order, BY_TOPIC)
             self.read = lambda data, context: json_format.MessageToDict(read(data, context))

@@ -15,17 +15,17 @@ from ktui.adapters.acls.model import ResourceKind
 from ktui.adapters.changes.change import DocumentedChange
 from ktui.adapters.changes.registry import OPERATIONS
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.sandbox.spec import Mode
+from ktui.adapters.sandbox.spec import SandboxMode
 from ktui.tui.actions.permissions import (
     DESCRIBE_GROUP,
     DESCRIBE_TOPIC,
-    ENOUGH_TO_SEE,
+    MONITORING_PERMISSIONS,
+    READ_ACCESS,
     READ_TOPIC,
-    SEEING,
-    NeededRight,
-    Seen,
+    DataAccess,
+    RequiredPermission,
 )
-from ktui.tui.text.verdict import NO_TOPIC_SEEN
+from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
 from tests.integration.rights import PRINCIPAL, Rights
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
@@ -142,9 +142,9 @@ WITHOUT_WORDS: Final = {
 """What is only missing: brokers do not tell that it is there."""
 
 
-def probed() -> list[Seen]:
+def probed() -> list[DataAccess]:
     """What needs a right of brokers; the metadata log is asked of controllers."""
-    return [use for use in SEEING if use.needs and "--live-log" not in use.what]
+    return [use for use in READ_ACCESS if use.needs and "--live-log" not in use.what]
 
 
 def test_every_row_has_a_probe() -> None:
@@ -152,8 +152,8 @@ def test_every_row_has_a_probe() -> None:
 
 
 @pytest.mark.parametrize("use", probed(), ids=lambda use: use.what)
-def test_what_is_seen_needs_the_right_of_its_row(guest: Guest, use: Seen) -> None:
-    if "KRaft" in use.what and guest.secured.mode is Mode.ZOOKEEPER:
+def test_what_is_seen_needs_the_right_of_its_row(guest: Guest, use: DataAccess) -> None:
+    if "KRaft" in use.what and guest.secured.mode is SandboxMode.ZOOKEEPER:
         pytest.skip(NEVER)
     guest.rights.set(())
     said = PROBES[use.what](guest)
@@ -234,14 +234,16 @@ def test_a_change_needs_the_right_of_its_row(guest: Guest, name: str, use: Docum
     write(secured, spare)
     commit(secured, spare)
     words, typed = words_of(name, use, spare)
-    guest.rights.set(ENOUGH_TO_SEE)
+    guest.rights.set(MONITORING_PERMISSIONS)
     code, out, said = guest.run(*words, typed=typed)
     assert code == 1, out + said
-    needs = [NeededRight(grant.operation, ResourceKind(grant.kind.value.title())) for grant in use.rights]
+    needs = [
+        RequiredPermission(grant.operation, ResourceKind(grant.kind.value.title())) for grant in use.rights
+    ]
     assert any(name_of(grant) in said for grant in needs), said
-    guest.rights.set({*ENOUGH_TO_SEE, *needs})
+    guest.rights.set({*MONITORING_PERMISSIONS, *needs})
     code, out, said = guest.run(*words, typed=typed)
-    if name == "delete-topic" and secured.mode is Mode.ZOOKEEPER:
+    if name == "delete-topic" and secured.mode is SandboxMode.ZOOKEEPER:
         # Delete is enough for the deletion, but not for verifying that the replicas are gone.
         assert (code, f"The deletion of {spare} is queued" in said) == (4, True), out + said
         wait_until(lambda: not secured.client.topic(spare), SERVER_PATIENCE_S, f"{spare} is deleted")
@@ -250,7 +252,7 @@ def test_a_change_needs_the_right_of_its_row(guest: Guest, name: str, use: Docum
     assert code == 0 or not MISSING_PERMISSION.search(said), out + said
 
 
-def name_of(grant: NeededRight) -> str:
+def name_of(grant: RequiredPermission) -> str:
     return grant.operation.value
 
 
@@ -258,11 +260,11 @@ def name_of(grant: NeededRight) -> str:
 
 
 SCREENS_WITHOUT: Final = {
-    "1": ("(unknown: topics", NO_TOPIC_SEEN),
+    "1": ("(unknown: topics", NO_VISIBLE_TOPICS_MESSAGE),
     "2": ("log dirs, broker 1: needs Describe on Cluster",),
-    "3": (NO_TOPIC_SEEN,),
-    "4": (NO_TOPIC_SEEN,),
-    "5": (NO_TOPIC_SEEN,),
+    "3": (NO_VISIBLE_TOPICS_MESSAGE,),
+    "4": (NO_VISIBLE_TOPICS_MESSAGE,),
+    "5": (NO_VISIBLE_TOPICS_MESSAGE,),
     "6": ("not authorized to describe any",),
     ":acls": ("ACLs could not be read: needs Describe on Cluster",),
     ":users": ("SCRAM users could not be read: needs Describe on Cluster",),
@@ -294,7 +296,7 @@ def test_every_screen_says_what_is_missing(guest: Guest) -> None:
             go(terminal, where)
             for sentence in sentences:
                 terminal.wait_for(lambda lines, one=sentence: one in joined(lines), 30)
-        if guest.secured.mode is Mode.KRAFT:
+        if guest.secured.mode is SandboxMode.KRAFT:
             go(terminal, "9")
             terminal.wait_for("The quorum state is unknown: needs Describe on Cluster", 30)
 
@@ -305,7 +307,7 @@ def joined(lines: list[str]) -> str:
 
 
 def test_with_all_of_it_nothing_is_missing(guest: Guest) -> None:
-    guest.rights.set((*ENOUGH_TO_SEE, READ_TOPIC))
+    guest.rights.set((*MONITORING_PERMISSIONS, READ_TOPIC))
     assert guest.status() == {}
     listener, config = guest.words
     with Terminal(
@@ -333,8 +335,8 @@ def test_rights_that_come_are_used_at_once(guest: Guest) -> None:
         terminal.wait_gone("(unknown: topics", 30)
         terminal.press("3")
         terminal.wait_for(TOPIC, 30)
-        guest.rights.set((DESCRIBE_TOPIC, NeededRight(AclOperation.DESCRIBE, ResourceKind.CLUSTER)))
-        if guest.secured.mode is Mode.KRAFT:
+        guest.rights.set((DESCRIBE_TOPIC, RequiredPermission(AclOperation.DESCRIBE, ResourceKind.CLUSTER)))
+        if guest.secured.mode is SandboxMode.KRAFT:
             terminal.press("1")
             terminal.wait_for("◆ 101", 30)
 

@@ -18,7 +18,7 @@ import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -261,7 +261,7 @@ def test_a_broker_that_dies_costs_no_record_and_doubles_none(healed: Sandbox, tm
             if number == total // 3:
                 running.stdin.flush()
                 wait_until(lambda: len(own_topic.read()) > 100, 30, "the first are stored")
-                healed.inject_fault(Fault.KILL, "broker-2")
+                healed.inject_fault(FaultAction.KILL, "broker-2")
         running.stdin.close()
         assert running.wait(90) == 0, running.stderr.read() if running.stderr else ""
     numbers = sorted(int(stored.value or b"-1") for stored in own_topic.read())

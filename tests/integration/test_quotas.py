@@ -11,7 +11,7 @@ import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
 from ktui.adapters.changes.operations.set_quota import SetQuota
-from ktui.adapters.changes.registry import BY_NAME
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.dead_letters import connect_headers
@@ -29,7 +29,7 @@ def real(cluster: Sandbox, tmp_path: Path) -> Iterator[Real]:
     for quota in listed(made):
         entity, limits = quota["entity"], dict.fromkeys(quota["limits"])
         plan = SetQuota(entity, limits)
-        made.done(*BY_NAME["set-quota"].command_args(plan))
+        made.done(*OPERATIONS_BY_NAME["set-quota"].command_args(plan))
 
 
 def listed(real: Real) -> list[dict[str, Any]]:

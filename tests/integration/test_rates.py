@@ -17,12 +17,12 @@ from confluent_kafka.admin import AdminClient, NewPartitions, OffsetSpec  # type
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.live.one_round import open_cluster
-from ktui.adapters.rates.frames import Frame
+from ktui.adapters.rates.frames import RateFrame
 from ktui.adapters.rates.keys import CLUSTER
-from ktui.adapters.rates.sampling.measure import Measured, measure_rates
-from ktui.adapters.rates.view import RatesView
+from ktui.adapters.rates.sampling.measure import ThroughputMeasurement, measure_rates
+from ktui.adapters.rates.view import RatesSnapshot
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.test_produce import read_topic
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.steady_producer import Acknowledged, SteadyProducers
@@ -57,11 +57,11 @@ def names(cluster: Sandbox) -> Iterator[dict[str, str]]:
 class Watched(Live):
     """Also keeps every view of the rates."""
 
-    def views(self, seconds: float) -> list[RatesView]:
+    def views(self, seconds: float) -> list[RatesSnapshot]:
         """Those of the next seconds."""
         return list(self.each(seconds))
 
-    def each(self, seconds: float) -> Iterator[RatesView]:
+    def each(self, seconds: float) -> Iterator[RatesSnapshot]:
         """The same, one by one as they come."""
         until, last = time.monotonic() + seconds, None
         while time.monotonic() < until:
@@ -83,7 +83,7 @@ def watch(cluster: Sandbox) -> Watched:
     return Watched(target(cluster.bootstrap_servers, zookeeper=cluster.zookeeper))
 
 
-def counted(frames: Sequence[Frame], slot: int) -> float:
+def counted(frames: Sequence[RateFrame], slot: int) -> float:
     """Records in these moments; each is the mean of the time since the one before."""
     pairs = pairwise(frames)
     return sum((frame.value(slot) or 0.0) * (frame.clock - before.clock) for before, frame in pairs)
@@ -145,7 +145,9 @@ def test_steady_rates_are_right_and_every_step_is_seen(cluster: Sandbox, names: 
     _is_measured(*measuring.result(), producers.acknowledged)
 
 
-async def _measured(cluster: Sandbox, seconds: float = SPAN_S) -> tuple[Measured, tuple[float, float]]:
+async def _measured(
+    cluster: Sandbox, seconds: float = SPAN_S
+) -> tuple[ThroughputMeasurement, tuple[float, float]]:
     """As a command does it, with the moments of its first and last sample."""
     async with open_cluster(target(cluster.bootstrap_servers, zookeeper=cluster.zookeeper)) as opened:
         snapshot = await opened.snapshot()
@@ -155,7 +157,7 @@ async def _measured(cluster: Sandbox, seconds: float = SPAN_S) -> tuple[Measured
 
 
 def _is_measured(
-    found: Measured, clocks: tuple[float, float], acknowledged: Mapping[str, Acknowledged]
+    found: ThroughputMeasurement, clocks: tuple[float, float], acknowledged: Mapping[str, Acknowledged]
 ) -> None:
     assert not found.faults
     for name, produced in acknowledged.items():
@@ -167,7 +169,7 @@ def _is_measured(
 
 
 def _has_the_steps(
-    name: str, rate: float, views: Sequence[RatesView], began: float, produced: Acknowledged
+    name: str, rate: float, views: Sequence[RatesSnapshot], began: float, produced: Acknowledged
 ) -> None:
     """Up within two seconds of the first record, and down to zero within two of the last.
 
@@ -208,7 +210,7 @@ def test_a_hung_and_a_killed_broker_leave_gaps_on_their_topics_only(
 
 def _hang(healed: Sandbox, live: Watched, single: Mapping[int, str]) -> None:
     """Broker 3's topic has no number, and broker 1's gets new ones all the same."""
-    healed.inject_fault(Fault.HANG, "broker-3")
+    healed.inject_fault(FaultAction.HANG, "broker-3")
     told = set[float]()
 
     def goes_on() -> bool:
@@ -218,7 +220,7 @@ def _hang(healed: Sandbox, live: Watched, single: Mapping[int, str]) -> None:
         return len(told) > 2
 
     wait_until(goes_on, 30, "broker 3 has no number, and the others do")
-    healed.inject_fault(Fault.RESUME, "broker-3")
+    healed.inject_fault(FaultAction.RESUME, "broker-3")
     wait_until(lambda: live.rates.per_s(single[3]) == 0, 30, "broker 3 answers again")
 
 
@@ -244,9 +246,9 @@ def _kill(healed: Sandbox, live: Watched, name: str, single: str) -> None:
     with SteadyProducers(healed.bootstrap_servers, 10, {name: 500.0, single: 500.0}) as producers:
         wait_until(lambda: live.rates.topics.slots.keys() >= {name, single}, 30, "both move")
         killed_at = time.monotonic()
-        healed.inject_fault(Fault.KILL, "broker-2")
+        healed.inject_fault(FaultAction.KILL, "broker-2")
         wait_until(is_known_again, 30, "other brokers lead, and answer")
-        healed.inject_fault(Fault.RESTART, "broker-2")
+        healed.inject_fault(FaultAction.RESTART, "broker-2")
     live.wait(_is_in_sync, 60)
     assert [value for gap, value in pairs() if gap is None and value is not None]
     assert all(value is None or value >= 0 for value, _ in pairs())

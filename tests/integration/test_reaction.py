@@ -16,7 +16,7 @@ from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-def
 from ktui.adapters.cluster.events import BrokersChanged, ClusterEvent
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.conftest import heal
 from tests.integration.test_manners import SCREENS, live, wait_for_title
 from tests.integration.test_metadata_log import is_followed, log_target, noted_events
@@ -70,12 +70,12 @@ def test_a_new_quorum_leader_is_on_the_screen(healed: Sandbox, report: Report) -
             terminal.wait_for(f"◆ {before.id}   epoch {before.epoch}", 20)
             with watch_quorum(asked) as watch:
                 killed_at = time.monotonic()
-                healed.inject_fault(Fault.KILL, f"controller-{before.id}")
+                healed.inject_fault(FaultAction.KILL, f"controller-{before.id}")
                 after = watch.first(lambda leader, old=before: leader.epoch > old.epoch, 20, since=killed_at)
                 took.append(
                     terminal.wait_for(f"◆ {after.value.id}   epoch {after.value.epoch}", 20, since=after.at)
                 )
-            healed.inject_fault(Fault.RESTART, f"controller-{before.id}")
+            healed.inject_fault(FaultAction.RESTART, f"controller-{before.id}")
     note(report, "new quorum leader on the screen, after the first independent answer", took, SOON_S)
     assert max(took) < SOON_S
 
@@ -95,12 +95,12 @@ def test_a_new_controller_znode_is_on_the_screen(healed: Sandbox, report: Report
             terminal.wait_for(f"◆ {before[0]}   epoch {before[1]}", 20)
             with Watch({"znode": plain.controller}) as watch:
                 killed_at = time.monotonic()
-                healed.inject_fault(Fault.KILL, f"broker-{before[0]}")
+                healed.inject_fault(FaultAction.KILL, f"broker-{before[0]}")
                 after = watch.first(lambda held, old=before: held[1] > old[1], 30, since=killed_at)
                 took.append(
                     terminal.wait_for(f"◆ {after.value[0]}   epoch {after.value[1]}", 20, since=after.at)
                 )
-            healed.inject_fault(Fault.RESTART, f"broker-{before[0]}")
+            healed.inject_fault(FaultAction.RESTART, f"broker-{before[0]}")
             terminal.wait_for("3/3 brokers", 60)
     note(report, "new /controller on the screen, after the znode changed", took, SOON_S)
     assert max(took) < SOON_S
@@ -118,8 +118,8 @@ def test_broken_brokers_leave_gaps_soon_and_delay_no_others(healed: Sandbox, rep
         with SteadyProducers(healed.bootstrap_servers, 4, dict.fromkeys(names.values(), 100.0)):
             wait_until(lambda: live.rates.topics.slots.keys() >= set(names.values()), 30, "all move")
         broken_at = time.monotonic()
-        healed.inject_fault(Fault.KILL, "broker-2")
-        healed.inject_fault(Fault.HANG, "broker-3")
+        healed.inject_fault(FaultAction.KILL, "broker-2")
+        healed.inject_fault(FaultAction.HANG, "broker-3")
         rates = live.views(8)[-1].topics
     frames = [frame for frame in rates.tiers[0] if frame.clock > broken_at]
     values = {broker: [frame.value(rates.slots[name]) for frame in frames] for broker, name in names.items()}
@@ -198,7 +198,7 @@ def test_a_fenced_broker_is_on_the_screen_by_the_metadata_log(healed: Sandbox, r
             terminal.wait_for(reads(broker, "●"), 60)
             events.clear()
             killed_at, killed = time.time(), time.monotonic()
-            healed.inject_fault(Fault.KILL, f"broker-{broker}")
+            healed.inject_fault(FaultAction.KILL, f"broker-{broker}")
             drawn = killed_at + terminal.wait_for(reads(broker, "▲✕"), 40, since=killed)
             wait_until(lambda b=broker: fenced_at(events, b), 20, "the record is read")  # type: ignore[misc]
             took.append(drawn - (fenced_at(events, broker) or 0.0))
@@ -228,10 +228,10 @@ def test_a_killed_broker_reads_missing(healed: Sandbox, report: Report) -> None:
             terminal.wait_for("3/3 brokers", 60)
             with watch_brokers(healed.bootstrap_servers) as watch:
                 killed_at = time.monotonic()
-                healed.inject_fault(Fault.KILL, f"broker-{broker}")
+                healed.inject_fault(FaultAction.KILL, f"broker-{broker}")
                 gone = watch.first(lambda seen, dead=broker: dead not in seen, 30, since=killed_at)
                 took.append(terminal.wait_for(f"Broker {broker} left", 20, since=gone.at))
-            healed.inject_fault(Fault.RESTART, f"broker-{broker}")
+            healed.inject_fault(FaultAction.RESTART, f"broker-{broker}")
     note(report, "killed broker missing on the screen, after librdkafka first saw it gone", took, SOON_S)
     assert max(took) < SOON_S
 
@@ -241,7 +241,7 @@ def test_a_hung_broker_freezes_no_screen(healed: Sandbox, report: Report) -> Non
     for number in range(2):
         client.create(f"manners-{number}", 3, 3)
     with live(healed) as terminal:
-        healed.inject_fault(Fault.HANG, "broker-1")
+        healed.inject_fault(FaultAction.HANG, "broker-1")
         for _ in range(VISITS):
             for key, title in SCREENS.items():
                 took.append(wait_for_title(terminal, title, since=terminal.press(key)))
@@ -261,7 +261,7 @@ def test_without_a_quorum_the_screen_says_so(healed: Sandbox, report: Report) ->
     with Terminal(ktui("-b", healed.bootstrap_servers)) as terminal:
         terminal.wait_for(f"◆ {leader.id} leader", 20)
         for node in (101, 102, 103):
-            healed.inject_fault(Fault.KILL, f"controller-{node}")
+            healed.inject_fault(FaultAction.KILL, f"controller-{node}")
         killed_at = time.monotonic()
         took = terminal.wait_for("no active controller", 20, since=killed_at)
         pressed = terminal.press("3")

@@ -30,18 +30,18 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.web_address import parse_web_addresses
-from ktui.adapters.groups.view import Wanted
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.problems.book import NOT_LOOKED
+from ktui.adapters.groups.view import GroupInterest
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.problems.book import NOT_CHECKED
 from ktui.adapters.rates.keys import CLUSTER
-from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
-from ktui.adapters.recordings.frames import FRAME_HEADER_BYTES, FrameKind, frame_header, payload_of
-from ktui.adapters.recordings.metadata_folder import MetadataFolder
+from ktui.adapters.recordings.folders.writer import RecordingDirectory, RecordingRetention
+from ktui.adapters.recordings.frames import FRAME_HEADER_BYTES, FrameKind, parse_frame_header, read_payload
+from ktui.adapters.recordings.metadata_folder import MetadataLogTape
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.session import record_into
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.support.clients.readers import KINDS, Habit
 from tests.support.clients.sick_groups import SickGroups
@@ -70,7 +70,7 @@ class Lived(Live):
         self.pictures: deque[ClusterSnapshot] = deque(maxlen=50)
         super().__init__(of)
 
-    def _take(self, picture: ClusterPicture) -> None:
+    def _take(self, picture: ClusterState) -> None:
         self.pictures.append(picture.snapshot)
         super()._take(picture)
 
@@ -151,8 +151,8 @@ def unpacked(path: Path) -> bytes:
     data, parts, stream = path.read_bytes(), list[bytes](), zlib.decompressobj()
     for chapter in Recording(path).index.chapters:
         place = chapter.offset
-        while (header := frame_header(data, place)) is not None:
-            payload = payload_of(data, place, header)
+        while (header := parse_frame_header(data, place)) is not None:
+            payload = read_payload(data, place, header)
             if payload is None or (place != chapter.offset and header.kind is FrameKind.STATE):
                 break
             if header.kind is FrameKind.STATE:
@@ -179,7 +179,7 @@ def test_a_killed_recorder_leaves_everything_and_no_secret(healed: Sandbox, tmp_
             until(lambda: recorder.has(is_whole))
             if healed.zookeeper is None:
                 set_secrets(healed, "-again")
-            healed.inject_fault(Fault.KILL, "broker-2")
+            healed.inject_fault(FaultAction.KILL, "broker-2")
             live.wait(lambda s: is_missing(s) and s.topics.health.under_replicated > 0, SERVER_PATIENCE_S)
             until_same(recorder, live, is_missing)
             ended_at = Recording(path).ends_at
@@ -227,15 +227,15 @@ def test_a_running_feed_records_groups_and_connectors_into_a_folder(cluster: San
 
         def is_recorded() -> bool:
             shown = end_of(tmp_path).shown
-            detail, wrong = shown.groups().details.get(name), shown.problems() or NOT_LOOKED
+            detail, wrong = shown.groups().details.get(name), shown.problems() or NOT_CHECKED
             # The member may meet its record before or after it has read the other partition.
             lags = {part.index: part.lag for part in (detail and detail.parts) or ()}
             is_read = lags.get(1) == 13 and bool(detail.seen and detail.seen.members)
             return is_read and "task-failed:leaky" in wrong.by_key
 
         with Live(of) as live:
-            live.feed.look_at_groups(Wanted(has_list=True, groups=frozenset({name})))
-            folder = RecordingFolder(tmp_path, Keeping())
+            live.feed.look_at_groups(GroupInterest(has_list=True, groups=frozenset({name})))
+            folder = RecordingDirectory(tmp_path, RecordingRetention())
             recorded = live.feed.submit(lambda running: record_into(running, folder, "shared"))
             until(lambda: recorded.done() or (folder.state_bytes > 0 and is_recorded()))
             assert not recorded.done(), recorded.exception()
@@ -254,7 +254,7 @@ def test_the_clusters_own_log_tells_its_state(cluster: Sandbox) -> None:
             folder = cluster.status().data_dir / "data" / node
 
             def is_the_same(folder: Path = folder) -> bool:
-                player = Player(MetadataFolder(folder))
+                player = Player(MetadataLogTape(folder))
                 player.seek(player.tape.ends_at)
                 told, now = essence(player.snapshot), essence(live.snapshot)
                 tables = {name: topic[::2] for name, topic in told["topics"].items()}
@@ -288,7 +288,9 @@ def harm_for(seconds: float, sandbox: Sandbox, live: Live, recorder: Recorder) -
     while time.monotonic() < ends_at:
         number += 1
         node = rng.choice(nodes)
-        for fault in rng.choice(((Fault.KILL, Fault.RESTART), (Fault.HANG, Fault.RESUME))):
+        for fault in rng.choice(
+            ((FaultAction.KILL, FaultAction.RESTART), (FaultAction.HANG, FaultAction.RESUME))
+        ):
             sandbox.inject_fault(fault, node)
             time.sleep(rng.uniform(1, 12))
         for done in admin.create_topics([NewTopic(f"long-{number}", 3, 3)]).values():

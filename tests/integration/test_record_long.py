@@ -17,15 +17,15 @@ import pytest
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from ktui.adapters.common.web_address import parse_web_addresses
-from ktui.adapters.connectors.model import ConnectorsView
-from ktui.adapters.groups.view import GroupsView
-from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
-from ktui.adapters.recordings.folders.files import files_in
-from ktui.adapters.recordings.folders.tape import tape_of
+from ktui.adapters.connectors.model import ConnectorsSnapshot
+from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.adapters.problems.book import NOT_CHECKED, ProblemsSnapshot
+from ktui.adapters.recordings.folders.files import list_recordings
+from ktui.adapters.recordings.folders.tape import open_directory_tape
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.connect.practice import FAILING_SINK, TOPIC
-from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.traffic import Traffic
 from tests.integration.connect_worker import WithConnect
 from tests.integration.real import Real
@@ -50,7 +50,7 @@ LEAKY: Final = "leaky"
 
 
 @pytest.fixture(
-    params=[pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in Mode]
+    params=[pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode]
 )
 def busy(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[WithConnect]:
     """Three brokers, a worker, writers, and groups of which one keeps up, one is slow and one is stuck."""
@@ -72,7 +72,9 @@ def until(fact: Callable[[], object], what: str) -> None:
         time.sleep(LOOK_S)
 
 
-def seen_by_both(groups: GroupsView, connectors: ConnectorsView, problems: ProblemsView) -> dict[str, Any]:
+def seen_by_both(
+    groups: GroupsSnapshot, connectors: ConnectorsSnapshot, problems: ProblemsSnapshot
+) -> dict[str, Any]:
     """What two who look at about the same time agree on; who looks for longer knows more of groups."""
     return {
         "groups": [(group.name, group.type) for group in groups.listed],
@@ -88,8 +90,8 @@ def shown_by(player: Player) -> dict[str, Any]:
     return {**essence(player.snapshot), **seen_by_both(shown.groups(), shown.connectors(), wrong_in(player))}
 
 
-def wrong_in(player: Player) -> ProblemsView:
-    return player.shown.problems() or NOT_LOOKED
+def wrong_in(player: Player) -> ProblemsSnapshot:
+    return player.shown.problems() or NOT_CHECKED
 
 
 class Run:
@@ -125,7 +127,9 @@ class Run:
         sandbox, rng = self.busy.sandbox, self._rng
         others = [node.name for node in sandbox.status().nodes if node.name not in NODES]
         node = rng.choice((*NODES, *NODES, *others))
-        fault, cure = rng.choice(((Fault.KILL, Fault.RESTART), (Fault.HANG, Fault.RESUME)))
+        fault, cure = rng.choice(
+            ((FaultAction.KILL, FaultAction.RESTART), (FaultAction.HANG, FaultAction.RESUME))
+        )
         sandbox.inject_fault(fault, node)
         if node in NODES:
             keys = {f"broker-{state}:{node[-1]}" for state in ("missing", "fenced")}
@@ -147,9 +151,9 @@ class Run:
 
     def kill_recorder(self) -> float:
         """Returns how many seconds before that the recording ends."""
-        flushed_at, killed_at = tape_of(self.recorder.path).ends_at, time.time()
+        flushed_at, killed_at = open_directory_tape(self.recorder.path).ends_at, time.time()
         self.recorder.end(signal.SIGKILL)
-        tape = tape_of(self.recorder.path)
+        tape = open_directory_tape(self.recorder.path)
         assert (tape.ends_at >= flushed_at, tape.damage) == (True, None)
         return killed_at - tape.ends_at
 
@@ -184,7 +188,7 @@ def has_stuck_group(player: Player) -> bool:
 def opened(folder: Path, at: float) -> tuple[dict[str, Any], float, float, float]:
     """From the closed folder to the picture, in seconds of processor and clock; then until earlier events are in it."""
     began = time.thread_time(), time.monotonic()
-    player = Player(tape_of(folder))
+    player = Player(open_directory_tape(folder))
     player.seek(at, with_past=False)
     player.rates()
     shown = shown_by(player)
@@ -213,8 +217,8 @@ def test_a_long_run_of_faults_is_in_the_recording(busy: WithConnect, tmp_path: P
         run.until_same_as_live()
         lost_s = max(lost_s, run.kill_recorder())
     sandbox.down()
-    tape, [own] = tape_of(folder), folder.iterdir()
-    files = [each.path for each in files_in(own)]
+    tape, [own] = open_directory_tape(folder), folder.iterdir()
+    files = [each.path for each in list_recordings(own)]
     seconds, size = tape.ends_at - tape.begins_at, sum(path.stat().st_size for path in files)
     moments = [*(tape.begins_at + seconds * step / 60 for step in range(61)), *(at for at, _ in run.moments)]
     found = {at: opened(folder, at) for at in moments}

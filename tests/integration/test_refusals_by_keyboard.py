@@ -13,7 +13,7 @@ from uuid import uuid4
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.real import WITHIN_S, Real
 from tests.integration.test_administration_by_keyboard import PATIENCE_S, answer, ask, go, has
 from tests.integration.test_topic_changes import is_taken
@@ -176,7 +176,7 @@ def test_a_topic_made_anew_while_its_dialog_is_open_survives(filled: FilledTopic
 def test_a_deletion_that_waits_for_a_broker_is_never_told_as_done(healed: Sandbox, tmp_path: Path) -> None:
     real = Real.of(healed, tmp_path)
     real.client.create("stuck", assignment=[[1, 2], [3, 1]])
-    healed.inject_fault(Fault.STOP, "broker-2")
+    healed.inject_fault(FaultAction.STOP, "broker-2")
     ensemble = str(healed.zookeeper)
     command = ktui("-b", healed.bootstrap_servers, "-z", ensemble, "--topic", "stuck")
     with (
@@ -195,6 +195,6 @@ def test_a_deletion_that_waits_for_a_broker_is_never_told_as_done(healed: Sandbo
         terminal.wait_gone("╭", PATIENCE_S)
         go(terminal, "problems", has("stuck is pending deletion", "broker 2 is missing"))
         assert "stuck" in plain.queued_deletions()
-        healed.inject_fault(Fault.RESTART, "broker-2")
+        healed.inject_fault(FaultAction.RESTART, "broker-2")
         wait_until(lambda: "stuck" not in plain.queued_deletions(), WITHIN_S, "it finishes by itself")
         terminal.wait_gone("stuck", PATIENCE_S)

@@ -13,7 +13,7 @@ from typing import Final
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import ROOT, Real
 from tests.integration.test_may_stop_is_true import PATIENT, named, told
 from tests.support.clients.independent import wait_until
@@ -31,7 +31,7 @@ RECORD_BYTES: Final = 2_000
 
 @pytest.fixture
 def five(tmp_path: Path) -> Iterator[Real]:
-    sandbox = Sandbox(SandboxSpec(Mode.KRAFT, tmp_path / "five", 5, 3, PATIENT), is_guarded=True)
+    sandbox = Sandbox(SandboxSpec(SandboxMode.KRAFT, tmp_path / "five", 5, 3, PATIENT), is_guarded=True)
     try:
         sandbox.up()
         yield Real.of(sandbox, tmp_path)

@@ -14,9 +14,9 @@ from confluent_kafka.admin import AdminClient  # type: ignore[attr-defined]
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.readers import READERS
-from ktui.adapters.sandbox.spec import Fault, NodeState
-from ktui.adapters.sandbox.traffic import STREAMS, write_burst
+from ktui.adapters.sandbox.readers import SAMPLE_CONSUMERS
+from ktui.adapters.sandbox.spec import FaultAction, NodeState
+from ktui.adapters.sandbox.traffic import SAMPLE_TOPICS, write_burst
 from tests.integration.sandbox_command import WAIT_S, environment, ktui_sandbox, wait_for
 
 pytestmark = pytest.mark.integration
@@ -66,22 +66,22 @@ def test_nothing_listens_beyond_this_machine(cluster: Sandbox) -> None:
 
 @pytest.mark.matrix
 def test_every_fault_does_what_it_says(healed: Sandbox) -> None:
-    def fault(action: Fault) -> NodeState:
+    def fault(action: FaultAction) -> NodeState:
         healed.inject_fault(action, "broker-3")
         return state_of(healed, "broker-3")
 
     before = {node.name: node.pid for node in healed.status().nodes}
-    assert fault(Fault.HANG) is NodeState.HUNG
+    assert fault(FaultAction.HANG) is NodeState.HUNG
     wait_for(lambda: brokers_seen(healed) == {1, 2})
-    assert fault(Fault.RESUME) is NodeState.RUNNING
+    assert fault(FaultAction.RESUME) is NodeState.RUNNING
     wait_for(lambda: brokers_seen(healed) == {1, 2, 3})
-    assert fault(Fault.KILL) is NodeState.KILLED
+    assert fault(FaultAction.KILL) is NodeState.KILLED
     wait_for(lambda: brokers_seen(healed) == {1, 2})
     with pytest.raises(SandboxError, match="broker-3 is not running"):
-        healed.inject_fault(Fault.RESUME, "broker-3")
-    assert fault(Fault.RESTART) is NodeState.RUNNING
+        healed.inject_fault(FaultAction.RESUME, "broker-3")
+    assert fault(FaultAction.RESTART) is NodeState.RUNNING
     wait_for(lambda: brokers_seen(healed) == {1, 2, 3})
-    assert fault(Fault.STOP) is NodeState.STOPPED
+    assert fault(FaultAction.STOP) is NodeState.STOPPED
     assert not healed.up().was_running
     wait_for(lambda: brokers_seen(healed) == {1, 2, 3})
     after = {node.name: node.pid for node in healed.status().nodes}
@@ -91,7 +91,7 @@ def test_every_fault_does_what_it_says(healed: Sandbox) -> None:
 @pytest.mark.matrix
 def test_the_keeper_of_the_metadata_comes_back(healed: Sandbox) -> None:
     name = healed.status().nodes[-1].name
-    for action in (Fault.KILL, Fault.RESTART, Fault.STOP, Fault.RESTART):
+    for action in (FaultAction.KILL, FaultAction.RESTART, FaultAction.STOP, FaultAction.RESTART):
         healed.inject_fault(action, name)
     assert state_of(healed, name) is NodeState.RUNNING
 
@@ -119,7 +119,7 @@ def test_traffic_has_keys_headers_compression_transactions_and_readers(cluster: 
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap_servers})
     try:
         topics = admin.list_topics(timeout=WAIT_S).topics
-        assert {stream.topic: stream.partitions for stream in STREAMS}.items() <= {
+        assert {stream.topic: stream.partitions for stream in SAMPLE_TOPICS}.items() <= {
             name: len(topic.partitions) for name, topic in topics.items()
         }.items()
         orders = records_of(cluster, "orders", isolation="read_committed")
@@ -144,9 +144,9 @@ def test_traffic_has_keys_headers_compression_transactions_and_readers(cluster: 
         assert lag["shipping"] == 0 < lag["billing"] < len(orders)
     finally:
         # Groups first: a broker forgets an empty one by itself once its topic is gone.
-        for forgotten in admin.delete_consumer_groups([reader.group for reader in READERS]).values():
+        for forgotten in admin.delete_consumer_groups([reader.group for reader in SAMPLE_CONSUMERS]).values():
             forgotten.result()
-        for deleted in admin.delete_topics([stream.topic for stream in STREAMS]).values():
+        for deleted in admin.delete_topics([stream.topic for stream in SAMPLE_TOPICS]).values():
             deleted.result()
 
 

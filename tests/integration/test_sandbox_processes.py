@@ -17,26 +17,28 @@ from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-def
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.nodes import processes
-from ktui.adapters.sandbox.spec import Mode, NodeState, SandboxSpec
+from ktui.adapters.sandbox.spec import NodeState, SandboxMode, SandboxSpec
 from tests.integration.sandbox_command import WAIT_S, environment, ktui_sandbox, wait_for
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = pytest.mark.integration
 
-KINDS: Final = [pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in Mode]
+KINDS: Final = [
+    pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode
+]
 OWNER: Final = """
 import sys
 from pathlib import Path
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec
-spec = SandboxSpec(Mode(sys.argv[1]), Path(sys.argv[2]), brokers=1, controllers=1)
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+spec = SandboxSpec(SandboxMode(sys.argv[1]), Path(sys.argv[2]), brokers=1, controllers=1)
 Sandbox(spec, is_guarded=True).up()
 print("up", flush=True)
 sys.stdin.read()
 """
 
 
-def small(mode: Mode, folder: Path, **properties: str) -> Sandbox:
+def small(mode: SandboxMode, folder: Path, **properties: str) -> Sandbox:
     """One broker and one keeper of its metadata, gone with the test run."""
     return Sandbox(
         SandboxSpec(mode, folder, brokers=1, controllers=1, properties=properties), is_guarded=True
@@ -44,7 +46,7 @@ def small(mode: Mode, folder: Path, **properties: str) -> Sandbox:
 
 
 @contextlib.contextmanager
-def owner(mode: Mode, folder: Path) -> Iterator[subprocess.Popen[bytes]]:
+def owner(mode: SandboxMode, folder: Path) -> Iterator[subprocess.Popen[bytes]]:
     """A process that brought up a small sandbox of its own."""
     command = [sys.executable, "-c", OWNER, mode.value, str(folder)]
     process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=environment())
@@ -58,7 +60,7 @@ def owner(mode: Mode, folder: Path) -> Iterator[subprocess.Popen[bytes]]:
 
 
 def running_in(folder: Path) -> list[Any]:
-    return processes.servers_by_folder().get(folder, [])
+    return processes.servers_by_data_dir().get(folder, [])
 
 
 @pytest.fixture
@@ -72,7 +74,7 @@ def folder(tmp_path: Path) -> Iterator[Path]:
 
 @pytest.mark.matrix
 @pytest.mark.parametrize("mode", KINDS)
-def test_what_was_made_is_there_after_down_and_up(mode: Mode, folder: Path) -> None:
+def test_what_was_made_is_there_after_down_and_up(mode: SandboxMode, folder: Path) -> None:
     sandbox = small(mode, folder)
     first = sandbox.up()
     admin = AdminClient({"bootstrap.servers": first.bootstrap_servers})
@@ -91,10 +93,12 @@ def test_what_was_made_is_there_after_down_and_up(mode: Mode, folder: Path) -> N
 
 @pytest.mark.thorough
 @pytest.mark.parametrize(("mode", "said"), [
-    pytest.param(Mode.KRAFT, "num.io.threads", marks=pytest.mark.kraft),
-    pytest.param(Mode.ZOOKEEPER, "broker-1 exited during startup", marks=pytest.mark.zookeeper),
+    pytest.param(SandboxMode.KRAFT, "num.io.threads", marks=pytest.mark.kraft),
+    pytest.param(SandboxMode.ZOOKEEPER, "broker-1 exited during startup", marks=pytest.mark.zookeeper),
 ])  # fmt: skip
-def test_a_node_that_cannot_start_is_quoted_and_nothing_is_left(mode: Mode, said: str, folder: Path) -> None:
+def test_a_node_that_cannot_start_is_quoted_and_nothing_is_left(
+    mode: SandboxMode, said: str, folder: Path
+) -> None:
     sandbox = small(mode, folder, **{"num.io.threads": "0"})
     with pytest.raises(SandboxError) as caught:
         sandbox.up()
@@ -106,7 +110,7 @@ def test_a_node_that_cannot_start_is_quoted_and_nothing_is_left(mode: Mode, said
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("mode", KINDS)
-def test_killing_the_owner_leaves_no_process(mode: Mode, folder: Path) -> None:
+def test_killing_the_owner_leaves_no_process(mode: SandboxMode, folder: Path) -> None:
     with owner(mode, folder) as process:
         assert len(running_in(folder)) == 2
         process.kill()
@@ -117,7 +121,7 @@ def test_killing_the_owner_leaves_no_process(mode: Mode, folder: Path) -> None:
 @pytest.mark.matrix
 @pytest.mark.kraft
 def test_what_outlived_even_its_guardian_is_found_and_ended_when_wanted(folder: Path) -> None:
-    leave_orphans(Mode.KRAFT, folder)
+    leave_orphans(SandboxMode.KRAFT, folder)
     status = ktui_sandbox("status", "--data-dir", str(folder))
     assert status.returncode == 0
     assert "an earlier ktui process left a sandbox running" in status.stderr
@@ -132,7 +136,7 @@ def test_what_outlived_even_its_guardian_is_found_and_ended_when_wanted(folder: 
 @pytest.mark.matrix
 @pytest.mark.zookeeper
 def test_what_outlived_even_its_guardian_may_be_taken_over(folder: Path) -> None:
-    leave_orphans(Mode.ZOOKEEPER, folder)
+    leave_orphans(SandboxMode.ZOOKEEPER, folder)
     before = Sandbox.at(folder).status()
     up = ktui_sandbox("up", "--data-dir", str(folder))
     assert (up.returncode, "an earlier ktui process" in up.stderr) == (0, True)
@@ -143,7 +147,7 @@ def test_what_outlived_even_its_guardian_may_be_taken_over(folder: Path) -> None
     assert (down.returncode, running_in(folder)) == (0, [])
 
 
-def leave_orphans(mode: Mode, folder: Path) -> None:
+def leave_orphans(mode: SandboxMode, folder: Path) -> None:
     with owner(mode, folder) as process:
         for child in psutil.Process(process.pid).children():
             if "guardian" in " ".join(child.cmdline()):
@@ -156,7 +160,7 @@ def leave_orphans(mode: Mode, folder: Path) -> None:
 @pytest.mark.matrix
 @pytest.mark.kraft
 def test_servers_that_no_file_remembers_are_ended_too(folder: Path) -> None:
-    sandbox = small(Mode.KRAFT, folder)
+    sandbox = small(SandboxMode.KRAFT, folder)
     sandbox.up()
     (folder / "sandbox.json").unlink()
     assert len(running_in(folder)) == 2

@@ -11,7 +11,7 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.records.partitioning.partitioners import partition_of
+from ktui.adapters.records.partitioning.partitioners import partition_for_key
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.test_produce import read_topic
 from tests.integration.test_tail_command import begin, run
@@ -70,7 +70,7 @@ def test_no_gap_is_named_for_a_misplaced_key_or_behind_an_open_transaction(
 ) -> None:
     first, gap, _ = steps
     pen = Pen(cluster.bootstrap_servers, gap)
-    pen.write(b"c42", b"misplaced", partition=(partition_of("murmur2", b"c42", 4) + 1) % 4)
+    pen.write(b"c42", b"misplaced", partition=(partition_for_key("murmur2", b"c42", 4) + 1) % 4)
     for number in range(1_000):  # Keeps it out of the samples.
         pen.write(b"later-%d" % number, b"x")
     pen.flush()

@@ -12,19 +12,19 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication.client_properties import security_of
+from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectionBroke, ConnectStep
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectionLostError, ConnectStep
 from ktui.adapters.sandbox.artifacts.downloads import class_path
 from ktui.adapters.sandbox.artifacts.java import find_java
 from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
 from ktui.adapters.sandbox.locked_jars import RELEASES
 from ktui.adapters.sandbox.nodes.ports import claim_ports
 from ktui.adapters.sandbox.properties import properties_text
-from ktui.adapters.sandbox.spec import HOST, Mode
+from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft]
@@ -45,7 +45,9 @@ class Node:
     ports: Mapping[str, int]
 
     def pool(self, listener: str, properties: str) -> BrokerPool:
-        return BrokerPool([Address(HOST, self.ports[listener])], security_of(properties, "client.properties"))
+        return BrokerPool(
+            [Address(HOST, self.ports[listener])], parse_security(properties, "client.properties")
+        )
 
 
 @pytest.fixture(scope="module")
@@ -55,7 +57,9 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
     ports = dict(zip(listeners, claim_ports(folder, len(listeners)), strict=True))
     config = folder / "server.properties"
     config.write_text(properties_text(server_properties(folder, ports)), encoding="ascii")
-    runtime = Runtime(find_java(), Mode.KRAFT, class_path(RELEASES[Mode.KRAFT], lambda line: None))
+    runtime = Runtime(
+        find_java(), SandboxMode.KRAFT, class_path(RELEASES[SandboxMode.KRAFT], lambda line: None)
+    )
     format_with_users(runtime, config)
     with running(runtime, config, folder / "server.log") as server:
         asyncio.run(until_it_answers(Node(ports), server))
@@ -140,9 +144,9 @@ async def ask(pool: BrokerPool) -> None:
     assert (await fetch_metadata(pool.bootstrap_link(Lane.READ, timeout_s=30), ())).data
 
 
-async def refusal(pool: BrokerPool) -> ConnectFailed:
+async def refusal(pool: BrokerPool) -> ConnectError:
     try:
-        with pytest.raises(ConnectFailed) as caught:
+        with pytest.raises(ConnectError) as caught:
             await ask(pool)
     finally:
         await pool.close()
@@ -250,6 +254,6 @@ async def test_login_at_a_listener_without(node: Node) -> None:
 
 async def test_no_login_at_a_listener_that_wants_one(node: Node) -> None:
     pool = node.pool("SASL_PLAINTEXT", "")
-    with pytest.raises(ConnectionBroke, match="the listener may require authentication"):
+    with pytest.raises(ConnectionLostError, match="the listener may require authentication"):
         await ask(pool)
     await pool.close()

@@ -17,8 +17,8 @@ import pytest
 from confluent_kafka import Producer
 
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.live.connect import Cluster
-from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.live.picture import ClusterState
 from ktui.adapters.sandbox.listeners import ADMIN
 from ktui.adapters.sandbox.security.secured_files import unsecured_token
 from tests.integration.secured import PLAINTEXT, Secured
@@ -249,12 +249,12 @@ class Watching(Live):
         self.told: set[str] = set()
         super().__init__(secured.target(listener, config))
 
-    def _take(self, picture: ClusterPicture) -> None:
+    def _take(self, picture: ClusterState) -> None:
         self.told.update(f"{fault.what}: {fault.reason}" for fault in picture.snapshot.faults)
         super()._take(picture)
 
     def connections(self) -> int:
-        async def count(cluster: Cluster) -> int:
+        async def count(cluster: LiveCluster) -> int:
             return cluster.pool.traffic()[Lane.READ].connections
 
         return self.feed.submit(count).result(10)

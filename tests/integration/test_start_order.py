@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
@@ -20,7 +20,7 @@ def test_the_replica_that_stopped_last_is_started_first(healed: Sandbox, tmp_pat
     real.client.create(name, assignment=[[2, 3]])
     try:
         for stopped, leader in ((2, 3), (3, -1)):
-            healed.inject_fault(Fault.KILL, f"broker-{stopped}")
+            healed.inject_fault(FaultAction.KILL, f"broker-{stopped}")
             wait_until(
                 lambda to=leader: real.client.topic(name)[0].leader == to,
                 SERVER_PATIENCE_S,

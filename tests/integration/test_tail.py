@@ -9,7 +9,7 @@ import pytest
 
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import EARLIEST, Back, Offset
+from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset
 from ktui.adapters.records.tail_view import StopReason, TailState
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.tails import CODECS, Pen, Sent, Watched, as_sent, assert_same, read, whole
@@ -55,7 +55,7 @@ def test_following_and_changing_what_is_wanted(cluster: Sandbox, new_topic: Call
     for number in range(100):
         pen.write(b"c%d" % (number % 10), b'{"n": %d}' % number)
     pen.flush()
-    with Watched(cluster, TailSpec(name, Back(10))) as watched:
+    with Watched(cluster, TailSpec(name, LastRecords(10))) as watched:
         first = watched.wait(lambda view: view.state is TailState.WAITING and view.counts.matched == 30)
         watched.tail.want(replace(watched.tail.spec, filter=parse_filter(".n >= 100", 0)))
         watched.wait(lambda view: view.filter_revision == 1 and view.counts.matched == 0)

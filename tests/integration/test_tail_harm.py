@@ -13,10 +13,10 @@ from confluent_kafka.admin import AdminClient
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.tail_spec import Isolation, TailSpec
-from ktui.adapters.records.tail_start import EARLIEST, Back, Offset, Since
+from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset, Since
 from ktui.adapters.records.tail_view import StopReason, TailSnapshot, TailState
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.tails import Pen, Watched, as_sent, assert_same, read, whole
 
@@ -28,16 +28,16 @@ def client(cluster: Sandbox) -> AdminClient:
 @pytest.mark.matrix
 def test_a_broker_dies_while_it_is_read(new_topic: Callable[..., str], healed: Sandbox) -> None:
     """Its leaders move to others; every record comes once all the same."""
-    harm_while_reading(healed, new_topic(6, 3), [(Fault.KILL, "broker-2")])
+    harm_while_reading(healed, new_topic(6, 3), [(FaultAction.KILL, "broker-2")])
 
 
 @pytest.mark.matrix
 def test_brokers_come_and_go_while_they_are_read(new_topic: Callable[..., str], healed: Sandbox) -> None:
-    harm = [(Fault.STOP, "broker-1"), (Fault.RESTART, "broker-1"), (Fault.KILL, "broker-2")]
-    harm_while_reading(healed, new_topic(6, 3), [*harm, (Fault.RESTART, "broker-2")])
+    harm = [(FaultAction.STOP, "broker-1"), (FaultAction.RESTART, "broker-1"), (FaultAction.KILL, "broker-2")]
+    harm_while_reading(healed, new_topic(6, 3), [*harm, (FaultAction.RESTART, "broker-2")])
 
 
-def harm_while_reading(cluster: Sandbox, name: str, faults: Sequence[tuple[Fault, str]]) -> None:
+def harm_while_reading(cluster: Sandbox, name: str, faults: Sequence[tuple[FaultAction, str]]) -> None:
     pen = Pen(cluster.bootstrap_servers, name)
 
     def write() -> None:
@@ -138,7 +138,7 @@ def test_a_large_message_and_many_headers(cluster: Sandbox, new_topic: Callable[
     pen.write(b"after", b"x")
     pen.flush()
     assert_same(read(cluster, whole(name)), pen.sent)
-    with Watched(cluster, TailSpec(name, Back(3))) as watched:
+    with Watched(cluster, TailSpec(name, LastRecords(3))) as watched:
         view = watched.wait(lambda view: view.counts.matched == 3)
         large = next(record for record in view.window if record.key == b"large")
         assert (len(large.value or b""), large.cut) == (1 << 16, 20_000_000 - (1 << 16))
@@ -190,7 +190,7 @@ def test_a_compacted_topic_ends(cluster: Sandbox, new_topic: Callable[..., str])
     records = list(map(as_sent, view.window))
     assert set(last.values()) <= set(records) <= set(pen.sent)
     assert (view.stopped, view.counts.behind) == (StopReason.END, 0)
-    back = read(cluster, whole(name, start=Back(1)))
+    back = read(cluster, whole(name, start=LastRecords(1)))
     assert [record.offset for record in back.window] == [599]
 
 

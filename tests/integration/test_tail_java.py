@@ -19,7 +19,7 @@ from ktui.adapters.sandbox.artifacts.java import find_java
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
 from ktui.adapters.sandbox.locked_jars import RELEASES
-from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.tails import Pen, Watched, as_sent, assert_same, read, whole
 
@@ -34,7 +34,9 @@ def write_with_java(cluster: Sandbox, name: str, codec: str) -> list[tuple[objec
         lines.append(f"trace:{number},kind:java\t{key}\t{value}")
         headers = (("trace", b"%d" % number), ("kind", b"java"))
         written.append((key.encode(), None if value == "NULL" else value.encode(), headers))
-    runtime = Runtime(find_java(), Mode.ZOOKEEPER, class_path(RELEASES[Mode.ZOOKEEPER], lambda line: None))
+    runtime = Runtime(
+        find_java(), SandboxMode.ZOOKEEPER, class_path(RELEASES[SandboxMode.ZOOKEEPER], lambda line: None)
+    )
     properties = ("parse.key=true", "parse.headers=true", "null.marker=NULL")
     command = [
         *java_command(runtime, "-Xmx128m"), "kafka.tools.ConsoleProducer",
@@ -74,7 +76,7 @@ def test_javas_producer(cluster: Sandbox, new_topic: Callable[..., str], codec: 
 def test_a_follower_in_our_rack_is_read(tmp_path: Path) -> None:
     selector = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
     spec = SandboxSpec(
-        Mode.KRAFT, tmp_path / "racks", controllers=1, properties={"replica.selector.class": selector}
+        SandboxMode.KRAFT, tmp_path / "racks", controllers=1, properties={"replica.selector.class": selector}
     )
     sandbox = Sandbox(spec, is_guarded=True)
     try:
@@ -88,7 +90,7 @@ def test_a_follower_in_our_rack_is_read(tmp_path: Path) -> None:
             view = watched.wait(lambda view: view.counts.matched == 200 and view.state is TailState.WAITING)
             assert {place.broker for place in view.places} == {3}
             assert_same(view, pen.sent)
-            sandbox.inject_fault(Fault.KILL, "broker-3")
+            sandbox.inject_fault(FaultAction.KILL, "broker-3")
             for number in range(200):
                 pen.write(b"%d" % number, b"v")
             pen.flush()

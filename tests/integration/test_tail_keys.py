@@ -12,7 +12,7 @@ from confluent_kafka.admin import AdminClient, NewPartitions  # type: ignore[att
 from ktui.adapters.records.filters.conditions import KeyIs
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.filter_text import parse_filter
-from ktui.adapters.records.partitioning.partitioners import partition_of
+from ktui.adapters.records.partitioning.partitioners import partition_for_key
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
 from ktui.adapters.records.tail_view import TailState
@@ -25,7 +25,7 @@ KEYS = 500
 WANTED = next(
     key
     for key in (b"customer-%d" % number for number in range(KEYS))
-    if partition_of("murmur2", key, 12) != partition_of("murmur2", key, 6)
+    if partition_for_key("murmur2", key, 12) != partition_for_key("murmur2", key, 6)
 )
 """It moves when six partitions become twelve."""
 
@@ -147,7 +147,7 @@ def test_partitions_that_are_added_while_it_runs(cluster: Sandbox, new_topic: Ca
     spec = TailSpec(name, EARLIEST, Filter((KeyIs(WANTED),)))
     with Watched(cluster, spec) as watched:
         watched.wait(lambda view: view.state is TailState.WAITING and view.counts.matched == 12)
-        assert watched.view.evidence.partition == partition_of("murmur2", WANTED, 6)
+        assert watched.view.evidence.partition == partition_for_key("murmur2", WANTED, 6)
         expand(cluster, name, 12)
         late = Pen(cluster.bootstrap_servers, name)
         fill(late, 3_000)
@@ -173,7 +173,7 @@ def test_another_key_and_all_partitions_while_it_runs(
         other = b"customer-3" if WANTED != b"customer-3" else b"customer-4"
         watched.tail.want(replace(watched.tail.spec, filter=Filter((KeyIs(other),))))
         view = watched.wait(lambda view: view.counts.matched == 12 and view.filter_revision == 1)
-        assert view.partitions_read == (partition_of("murmur2", other, 6),)
+        assert view.partitions_read == (partition_for_key("murmur2", other, 6),)
         assert {record.key for record in view.window} == {other}
         watched.tail.want(replace(watched.tail.spec, reads_all_partitions=True))
         view = watched.wait(lambda view: view.is_complete and view.counts.behind == 0)

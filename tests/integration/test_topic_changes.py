@@ -14,15 +14,15 @@ import pytest
 from confluent_kafka import KafkaError, KafkaException
 
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
-from ktui.adapters.changes.operator import Operator, Paths
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.topics.definition import load_definition
-from ktui.adapters.changes.watch import Patience, watch_deleted
+from ktui.adapters.changes.watch import WaitPolicy, wait_for_deletion
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
@@ -64,8 +64,8 @@ class Real:
         return [json.loads(line) for line in path.read_text().splitlines()]
 
     @property
-    def paths(self) -> Paths:
-        return Paths(self.state / "audit.jsonl", self.state / "deleted")
+    def paths(self) -> ChangePaths:
+        return ChangePaths(self.state / "audit.jsonl", self.state / "deleted")
 
 
 @pytest.fixture
@@ -185,7 +185,7 @@ async def test_a_topic_made_anew_while_the_name_is_typed_survives(real: Real) ->
     of = target(real.cluster.bootstrap_servers)
     async with open_cluster(of) as cluster:
         await cluster.snapshot()
-        operator = Operator(BrokerAdmin(cluster.pool), of, paths=real.paths)
+        operator = ChangeExecutor(BrokerAdmin(cluster.pool), of, paths=real.paths)
         plan = await operator.plan(DeleteTopic("race"))
         await asyncio.to_thread(real.client.delete, "race")
         await asyncio.to_thread(wait_until, lambda: is_taken(real.client, "race", 2), WITHIN_S, "made anew")
@@ -199,7 +199,7 @@ async def test_a_topic_made_anew_while_the_name_is_typed_survives(real: Real) ->
 async def test_with_a_broker_down_only_zookeeper_mode_queues_a_deletion(harmed: Real) -> None:
     assignment = [[1, 2], [2, 3], [3, 1]]
     await asyncio.to_thread(lambda: harmed.client.create("stuck", assignment=assignment))
-    await asyncio.to_thread(harmed.cluster.inject_fault, Fault.STOP, "broker-2")
+    await asyncio.to_thread(harmed.cluster.inject_fault, FaultAction.STOP, "broker-2")
     await asyncio.to_thread(
         wait_until, lambda: harmed.client.brokers() == {1, 3}, WITHIN_S, "broker 2 is gone"
     )
@@ -208,20 +208,20 @@ async def test_with_a_broker_down_only_zookeeper_mode_queues_a_deletion(harmed: 
         await cluster.snapshot()
         admin = BrokerAdmin(cluster.pool)
         wait_s = WITHIN_S if harmed.cluster.zookeeper is None else 5.0
-        operator = Operator(admin, of, paths=harmed.paths, patience=Patience(wait_s))
+        operator = ChangeExecutor(admin, of, paths=harmed.paths, patience=WaitPolicy(wait_s))
         plan = await operator.plan(DeleteTopic("stuck"))
         assert any("roker 2 is down" in warning for warning in plan.warnings), plan.warnings
         outcome = await operator.apply(plan, typed="stuck")
-        if plan.mode == Mode.KRAFT:
+        if plan.mode == SandboxMode.KRAFT:
             assert outcome.state is OutcomeState.DONE
             return
         assert outcome.state is OutcomeState.QUEUED, outcome
         assert "broker 2 is down" in outcome.sentence
         again = await asyncio.to_thread(harmed.ktui, "create", "stuck")
         assert (again.returncode, "still being deleted" in again.stderr) == (1, True), again.stderr
-        await asyncio.to_thread(harmed.cluster.inject_fault, Fault.RESTART, "broker-2")
-        patience = Patience(wait_s=WITHIN_S)
-        finished = await watch_deleted(admin, "stuck", plan.impact.topic_id, [2], patience)
+        await asyncio.to_thread(harmed.cluster.inject_fault, FaultAction.RESTART, "broker-2")
+        patience = WaitPolicy(wait_s=WITHIN_S)
+        finished = await wait_for_deletion(admin, "stuck", plan.impact.topic_id, [2], patience)
         assert finished.is_gone, finished.reason
 
 
@@ -230,11 +230,15 @@ async def test_a_controller_that_moves_in_between_is_found_again(harmed: Real) -
     of = target(harmed.cluster.bootstrap_servers)
     async with open_cluster(of) as cluster:
         snapshot = await cluster.snapshot()
-        operator = Operator(BrokerAdmin(cluster.pool), of, paths=harmed.paths, patience=Patience(WITHIN_S))
+        operator = ChangeExecutor(
+            BrokerAdmin(cluster.pool), of, paths=harmed.paths, patience=WaitPolicy(WITHIN_S)
+        )
         plan = await operator.plan(CreateTopic("moved", 3, 2))
         assert snapshot.controller is not None
-        kind = "controller" if plan.mode == Mode.KRAFT else "broker"
-        await asyncio.to_thread(harmed.cluster.inject_fault, Fault.KILL, f"{kind}-{snapshot.controller.id}")
+        kind = "controller" if plan.mode == SandboxMode.KRAFT else "broker"
+        await asyncio.to_thread(
+            harmed.cluster.inject_fault, FaultAction.KILL, f"{kind}-{snapshot.controller.id}"
+        )
         outcome = await operator.apply(plan)
     assert outcome.topic is not None, outcome
     assert set(harmed.client.topic("moved")) == {0, 1, 2}
@@ -253,8 +257,8 @@ def is_taken(client: Librdkafka, name: str, partitions: int) -> bool:
 
 
 @pytest.mark.matrix
-@pytest.mark.parametrize("mode", list(Mode))
-def test_a_question_about_a_topic_never_creates_it(mode: Mode, tmp_path: Path) -> None:
+@pytest.mark.parametrize("mode", list(SandboxMode))
+def test_a_question_about_a_topic_never_creates_it(mode: SandboxMode, tmp_path: Path) -> None:
     properties = {"auto.create.topics.enable": "true"}
     spec = SandboxSpec(mode, tmp_path / "sandbox", brokers=1, controllers=1, properties=properties)
     sandbox = Sandbox(spec, is_guarded=True)

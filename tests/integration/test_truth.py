@@ -7,12 +7,12 @@ from uuid import uuid4
 
 import pytest
 
-from ktui.adapters.cluster.health import PartitionClass, troubles
+from ktui.adapters.cluster.health import PartitionClass, unhealthy_partitions
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.partitions import partitions
-from ktui.adapters.cluster.problems.controllers import controllers
+from ktui.adapters.cluster.problems.controllers import check_controllers
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.clients.independent import (
     ClusterSeen,
     Librdkafka,
@@ -63,7 +63,7 @@ def classes(snapshot: ClusterSnapshot, name: str) -> dict[int, PartitionClass]:
     topic = snapshot.topics.get(name)
     if topic is None:
         return {}
-    return dict(troubles(topic.table, topic.settings.min_isr))
+    return dict(unhealthy_partitions(topic.table, topic.settings.min_isr))
 
 
 @pytest.mark.both_kinds
@@ -74,10 +74,10 @@ def test_brokers_and_partitions_equal_librdkafkas_also_while_a_broker_is_down(
         live.wait(is_whole)
         wait_until_agreed(live, healed)
         assert {broker.id for broker in live.snapshot.brokers} == {1, 2, 3}
-        healed.inject_fault(Fault.KILL, "broker-2")
+        healed.inject_fault(FaultAction.KILL, "broker-2")
         live.wait(lambda s: s.broker(2).state is BrokerState.MISSING)  # type: ignore[union-attr]
         wait_until_agreed(live, healed)
-        healed.inject_fault(Fault.RESTART, "broker-2")
+        healed.inject_fault(FaultAction.RESTART, "broker-2")
         live.wait(lambda s: up(s) == {1, 2, 3}, 60)
         wait_until_agreed(live, healed)
 
@@ -104,16 +104,16 @@ def test_each_class_of_trouble_is_listed_with_its_partitions_and_vanishes(
     with Live(target(healed.bootstrap_servers, zookeeper=healed.zookeeper)) as live:
         live.wait(lambda s: is_whole(s) and not classes(s, topic) and s.topics.get(single) is not None)
         every = range(6)
-        healed.inject_fault(Fault.KILL, "broker-3")
+        healed.inject_fault(FaultAction.KILL, "broker-3")
         live.wait(lambda s: classes(s, topic) == dict.fromkeys(every, PartitionClass.AT_MIN_ISR), 40)
         live.wait(lambda s: classes(s, single) == {0: PartitionClass.OFFLINE}, 40)
         snapshot = live.snapshot
         assert snapshot.topics.health.under_replicated >= 6
         assert all(snapshot.problem_since.get((topic, index)) is not None for index in every)
-        healed.inject_fault(Fault.KILL, "broker-2")
+        healed.inject_fault(FaultAction.KILL, "broker-2")
         live.wait(lambda s: classes(s, topic) == dict.fromkeys(every, PartitionClass.UNDER_MIN_ISR), 40)
-        healed.inject_fault(Fault.RESTART, "broker-2")
-        healed.inject_fault(Fault.RESTART, "broker-3")
+        healed.inject_fault(FaultAction.RESTART, "broker-2")
+        healed.inject_fault(FaultAction.RESTART, "broker-3")
         live.wait(lambda s: not classes(s, topic) and not classes(s, single), 60)
         assert live.snapshot.topics.health.offline == 0
     client.delete(single)
@@ -126,9 +126,9 @@ def test_a_short_isr_above_the_minimum_is_under_replicated(healed: Sandbox) -> N
     client.create(name, 2, 3, settings={"min.insync.replicas": "1"})
     with Live(target(healed.bootstrap_servers)) as live:
         live.wait(lambda s: is_whole(s) and s.topics.get(name) is not None)
-        healed.inject_fault(Fault.KILL, "broker-1")
+        healed.inject_fault(FaultAction.KILL, "broker-1")
         live.wait(lambda s: classes(s, name) == dict.fromkeys(range(2), PartitionClass.UNDER_REPLICATED), 40)
-        healed.inject_fault(Fault.RESTART, "broker-1")
+        healed.inject_fault(FaultAction.RESTART, "broker-1")
         live.wait(lambda s: not classes(s, name), 60)
     client.delete(name)
 
@@ -145,13 +145,13 @@ def test_kraft_controller_is_the_quorum_leader_before_and_after_it_is_killed(hea
         wait_until(agrees, SERVER_PATIENCE_S, "the leader of the quorum is shown")
         before = live.snapshot.controller
         assert before is not None
-        healed.inject_fault(Fault.KILL, f"controller-{before.id}")
+        healed.inject_fault(FaultAction.KILL, f"controller-{before.id}")
         live.wait(lambda s: s.controller is not None and s.controller.id != before.id)
         wait_until(agrees, SERVER_PATIENCE_S, "the new leader of the quorum is shown")
         assert live.snapshot.controller is not None
         assert live.snapshot.controller.source == "quorum"
         live.wait(
-            lambda s: [one.about.controller for one in controllers(s)] == [before.id], SERVER_PATIENCE_S
+            lambda s: [one.about.controller for one in check_controllers(s)] == [before.id], SERVER_PATIENCE_S
         )
 
 
@@ -171,7 +171,7 @@ def test_zookeeper_controller_is_the_znode_before_and_after_it_is_killed(healed:
         live.wait(agrees)
         before = live.snapshot.controller
         assert before is not None
-        healed.inject_fault(Fault.KILL, f"broker-{before.id}")
+        healed.inject_fault(FaultAction.KILL, f"broker-{before.id}")
         live.wait(lambda s: s.controller is not None and s.controller.id != before.id and agrees(s), 30)
         assert live.snapshot.controller is not None
         assert live.snapshot.controller.source == "zookeeper"
@@ -189,7 +189,7 @@ def test_without_a_quorum_there_is_no_controller_and_the_rest_goes_on(healed: Sa
             if not node.endswith(str(first.id))
         ]
         for node in (*others, f"controller-{first.id}"):
-            healed.inject_fault(Fault.KILL, node)
+            healed.inject_fault(FaultAction.KILL, node)
         live.wait(lambda s: s.controller is None and "no quorum leader" in (s.controller_reason or ""))
         live.wait(lambda s: up(s) == {1, 2, 3})
         before = live.feed.heard_at()
@@ -199,9 +199,9 @@ def test_without_a_quorum_there_is_no_controller_and_the_rest_goes_on(healed: Sa
 def test_a_hung_broker_delays_nobody_else(healed: Sandbox, topic: str) -> None:
     with Live(target(healed.bootstrap_servers, zookeeper=healed.zookeeper)) as live:
         live.wait(is_whole)
-        healed.inject_fault(Fault.HANG, "broker-1")
+        healed.inject_fault(FaultAction.HANG, "broker-1")
         live.wait(lambda s: s.broker(1).state is BrokerState.MISSING, 30)  # type: ignore[union-attr]
         assert {2, 3} <= up(live.snapshot)
         wait_until_agreed(live, healed)
-        healed.inject_fault(Fault.RESUME, "broker-1")
+        healed.inject_fault(FaultAction.RESUME, "broker-1")
         live.wait(lambda s: up(s) == {1, 2, 3} and not classes(s, topic), 60)

@@ -22,7 +22,7 @@ from confluent_kafka.admin import (
 )
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec, Security
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSecurity, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
@@ -79,7 +79,7 @@ class Hands:
 @pytest.fixture
 def real(tmp_path: Path) -> Iterator[Real]:
     """Four brokers, so that one can be emptied of topics with three copies."""
-    spec = SandboxSpec(Mode.KRAFT, tmp_path / "cluster", 4, 1, security=Security.ALL)
+    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", 4, 1, security=SandboxSecurity.ALL)
     sandbox = Sandbox(spec, is_guarded=True)
     try:
         sandbox.up()
@@ -131,7 +131,7 @@ def test_the_twelve_jobs_take_fewer_keys_than_before(
         hands.confirm("Type yes", "Reassigned")
         hands.home()
         hands.begin("what broke")
-        real.cluster.inject_fault(Fault.KILL, "broker-3")
+        real.cluster.inject_fault(FaultAction.KILL, "broker-3")
         hands.press(until="▲ Broker 3 left")
         hands.press(until="under-replicated")
         hands.begin("another cluster")

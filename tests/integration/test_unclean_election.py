@@ -14,9 +14,9 @@ from confluent_kafka.admin import AdminClient
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
-from ktui.adapters.timeline.kinds import OF_LEADERS
-from ktui.tui.cells.partition_cells import BrokerStates, blame
+from ktui.adapters.sandbox.spec import FaultAction
+from ktui.adapters.timeline.kinds import LEADER_KINDS
+from ktui.tui.cells.partition_cells import BrokerStates, describe_cause
 from tests.integration.real import Real
 from tests.integration.watching import row
 from tests.support.live import Live, is_whole, target
@@ -48,7 +48,7 @@ def needs_broker_2(snapshot: ClusterSnapshot) -> bool:
     topic, partition = snapshot.topics.get(LOSSY), partition_of(snapshot, LOSSY)
     if topic is None or partition is None:
         return False
-    why = blame(partition, topic.class_of(partition), BrokerStates.from_snapshot(snapshot), LOSSY)
+    why = describe_cause(partition, topic.class_of(partition), BrokerStates.from_snapshot(snapshot), LOSSY)
     return why == "needs broker 2; 3 is up but out of sync"
 
 
@@ -57,7 +57,7 @@ def assert_reports_the_election(console: Live) -> None:
     assert [row(one) for one in problems if "unclean" in one.key] == [f"red unclean-election:{LOSSY}"]
     rows = history(console.timeline, LOSSY)
     elections = [
-        (entry.kind, cause) for entry, cause in rows if entry.kind in OF_LEADERS and entry.after == 3
+        (entry.kind, cause) for entry, cause in rows if entry.kind in LEADER_KINDS and entry.after == 3
     ]
     assert elections == [("unclean-election", "")]
     times = [entry.at for entry, _ in rows]
@@ -75,14 +75,14 @@ def test_every_source_reports_an_unclean_election(healed: Sandbox, tmp_path: Pat
             console.wait(is_whole)
         wait_for_isr(consoles, 2, 3)
         real.produce(LOSSY, 10)
-        healed.inject_fault(Fault.STOP, "broker-3")
+        healed.inject_fault(FaultAction.STOP, "broker-3")
         wait_for_isr(consoles, 2)
         real.produce(LOSSY, 30)
         assert real.bounds(LOSSY) == (0, 40)
-        healed.inject_fault(Fault.KILL, "broker-2")
+        healed.inject_fault(FaultAction.KILL, "broker-2")
         for console in consoles:
             console.wait(lambda snapshot: snapshot.topics.health.offline >= 2, SERVER_PATIENCE_S)
-        healed.inject_fault(Fault.RESTART, "broker-3")
+        healed.inject_fault(FaultAction.RESTART, "broker-3")
         consoles.append(stack.enter_context(Live(polled)))  # has not seen the last ISR
         for console in consoles:
             console.wait(needs_broker_2, SERVER_PATIENCE_S)
@@ -91,7 +91,7 @@ def test_every_source_reports_an_unclean_election(healed: Sandbox, tmp_path: Pat
         admin.elect_leaders(ElectionType.UNCLEAN, [TopicPartition(LOSSY, 0)]).result(SERVER_PATIENCE_S)
         for console in consoles:
             console.wait(lambda snapshot: LOSSY in snapshot.unclean_elections, SERVER_PATIENCE_S)
-        healed.inject_fault(Fault.RESTART, "broker-2")
+        healed.inject_fault(FaultAction.RESTART, "broker-2")
         wait_for_isr(consoles, 2, 3)
         assert real.bounds(LOSSY) == (0, 10)
         for console in consoles:

@@ -14,9 +14,9 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from ktui.adapters.sandbox.artifacts.downloads import class_path
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.locked_jars import release_of
+from ktui.adapters.sandbox.locked_jars import release_name
 from ktui.adapters.sandbox.releases import VERSIONS
-from ktui.adapters.sandbox.spec import Fault, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxSpec
 from tests.integration.real import WITHIN_S, Real
 from tests.integration.test_missing_permission import AUTHORIZERS
 from tests.support.clients.independent import wait_until
@@ -38,7 +38,7 @@ def real(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
     """Everybody may do everything that no access rule is about."""
     version, mode = request.param
     try:
-        class_path(release_of(version), print)
+        class_path(release_name(version), print)
     except SandboxError as error:
         pytest.skip(f"Kafka {version} cannot be had: {error}")
     properties = {
@@ -190,7 +190,7 @@ def test_a_throttled_move_is_slow_and_a_broker_restarts_meanwhile(real: Real, to
     took_s = wait_until(lambda: copied() > three_seconds_more, WITHIN_S, "a part is copied")
     assert took_s > 1.5
 
-    real.cluster.inject_fault(Fault.RESTART, "broker-1")
+    real.cluster.inject_fault(FaultAction.RESTART, "broker-1")
     wait_until(lambda: real.client.brokers() == {1, 2}, WITHIN_S, "both brokers are up")
     throttled = {
         "leader.replication.throttled.replicas": "0:1",

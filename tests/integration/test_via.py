@@ -19,8 +19,8 @@ import pytest
 from confluent_kafka import Consumer, TopicPartition
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.security.authority import Authority, Leaf
-from ktui.adapters.sandbox.spec import Mode
+from ktui.adapters.sandbox.security.authority import CertificateAuthority, CertificateSpec
+from ktui.adapters.sandbox.spec import SandboxMode
 from ktui.tui.actions.screens import SCREENS
 from ktui.tui.kinds import topics
 from ktui.tui.kinds.brokers import BROKER
@@ -43,16 +43,16 @@ MATRIX: Final = pytest.mark.matrix
 WAYS: Final = pytest.mark.parametrize(
     ("by_ssh", "far"),
     [
-        pytest.param(Mode.KRAFT, "ssh", marks=KRAFT),
-        pytest.param(Mode.KRAFT, "socks5", marks=[KRAFT, MATRIX]),
-        pytest.param(Mode.KRAFT, "command", marks=[KRAFT, MATRIX]),
-        pytest.param(Mode.ZOOKEEPER, "ssh", marks=[pytest.mark.zookeeper, MATRIX]),
+        pytest.param(SandboxMode.KRAFT, "ssh", marks=KRAFT),
+        pytest.param(SandboxMode.KRAFT, "socks5", marks=[KRAFT, MATRIX]),
+        pytest.param(SandboxMode.KRAFT, "command", marks=[KRAFT, MATRIX]),
+        pytest.param(SandboxMode.ZOOKEEPER, "ssh", marks=[pytest.mark.zookeeper, MATRIX]),
     ],
     indirect=True,
     scope="module",
 )
 BY_SSH: Final = pytest.mark.parametrize(
-    "by_ssh", [pytest.param(Mode.KRAFT, marks=KRAFT)], indirect=True, scope="module"
+    "by_ssh", [pytest.param(SandboxMode.KRAFT, marks=KRAFT)], indirect=True, scope="module"
 )
 RECORDS: Final = 20_000
 TOPIC: Final = "orders"
@@ -114,10 +114,10 @@ class Far:
 
 def tls_of_broker(folder: Path) -> dict[str, str]:
     """Its properties; `folder` gets the certificates."""
-    authority = Authority(folder)
+    authority = CertificateAuthority(folder)
     authority.create()
-    authority.issue(Leaf("broker", "broker", hosts=[f"DNS:{NAMES[0]}"]))
-    authority.issue(Leaf("client", "client"))
+    authority.issue(CertificateSpec("broker", "broker", hosts=[f"DNS:{NAMES[0]}"]))
+    authority.issue(CertificateSpec("client", "client"))
     protocols = "INTERNAL:PLAINTEXT,OUTER:SSL,LOGIN:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT"
     return {
         "listener.security.protocol.map": protocols,
@@ -142,7 +142,7 @@ def by_ssh(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
         gate = stack.enter_context(Sshd(tmp_path_factory.mktemp("gate"), network))
         node = stack.enter_context(lone_node(mode, folder, tls, outer_host=NAMES[0], network=network))
         words = ["-b", node.outer, "-c", str(config)]
-        if mode is Mode.ZOOKEEPER:
+        if mode is SandboxMode.ZOOKEEPER:
             words += ["-z", node.keeper.replace("127.0.0.1", NAMES[1])]
         yield Far(network, gate, node, tuple(words), gate.via)
 

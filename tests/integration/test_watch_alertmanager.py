@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.alerts import courier
-from ktui.adapters.alerts.book import AlertBook
-from ktui.adapters.alerts.courier import Courier
+from ktui.adapters.alerts.book import AlertTracker
+from ktui.adapters.alerts.courier import AlertSender
 from ktui.adapters.alerts.model import Sighting
 from ktui.adapters.alerts.receivers import WebReceiver
 from ktui.adapters.common.secret import Secret
@@ -37,8 +37,8 @@ def documented_config(pager: Webhook) -> str:
 
 class Outage:
     def __init__(self, url: str) -> None:
-        self._book = AlertBook("prod")
-        self._courier = Courier(WebReceiver(Secret(url), "--alert"), self._book, lambda: None, print)
+        self._book = AlertTracker("prod")
+        self._courier = AlertSender(WebReceiver(Secret(url), "--alert"), self._book, lambda: None, print)
 
     async def deliver(self, *missing: str) -> None:
         """Deliver what follows from only these brokers having been missing for over a minute."""

@@ -13,14 +13,14 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.alerts.causes import BLIND_HOLD_S, HOLDS_S
+from ktui.adapters.alerts.causes import BLIND_PENDING_S, PENDING_PERIODS_S
 from ktui.adapters.alerts.model import BLIND
-from ktui.adapters.groups.judgement import LATE_S
-from ktui.adapters.problems.model import Kind
+from ktui.adapters.groups.judgement import FAR_BEHIND_S
+from ktui.adapters.problems.model import ProblemKind
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.connect.practice import FAILING_SINK
-from ktui.adapters.sandbox.security.secured_files import ADMIN, passwords_of
-from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.security.secured_files import ADMIN, read_passwords
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.connect_worker import WithConnect
 from tests.integration.real import Real
 from tests.integration.secured import Secured
@@ -60,14 +60,16 @@ class Pager:
 
     def broke(self, key: str, at: float | None = None) -> str:
         kind = key.partition(":")[0]
-        self.due_at[key] = (at or time.time()) + (BLIND_HOLD_S if kind == BLIND else HOLDS_S[Kind(kind)])
+        self.due_at[key] = (at or time.time()) + (
+            BLIND_PENDING_S if kind == BLIND else PENDING_PERIODS_S[ProblemKind(kind)]
+        )
         return key
 
     def wait(self, status: str, *keys: str) -> None:
         def have_heard() -> bool:
             return all((status, key) in hook.told for key in keys for hook in self.hooks.values())
 
-        heard = becomes_so(have_heard, LATE_S + 2 * SERVER_PATIENCE_S)
+        heard = becomes_so(have_heard, FAR_BEHIND_S + 2 * SERVER_PATIENCE_S)
         assert heard, (status, keys, [hook.told for hook in self.hooks.values()])
 
     def check(self, report: Report) -> None:
@@ -86,7 +88,7 @@ class Pager:
 @pytest.fixture
 def connect(tmp_path: Path) -> Iterator[WithConnect]:
     """Three brokers, three controllers and a worker; all is well."""
-    spec = SandboxSpec(Mode.KRAFT, tmp_path / "cluster", connect_workers=1)
+    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", connect_workers=1)
     sandbox = Sandbox(spec, is_guarded=True)
     try:
         sandbox.up()
@@ -101,7 +103,7 @@ def connect(tmp_path: Path) -> Iterator[WithConnect]:
 def configuration(connect: WithConnect, expected: str = "") -> str:
     """`other` is the same cluster, of which only blindness is told."""
     servers = f'bootstrap_servers = "{connect.sandbox.bootstrap_servers}"'
-    other = f"{servers}\nproblems.ignore = {json.dumps([*Kind, f'{BLIND}:*'])}\n{expected}"
+    other = f"{servers}\nproblems.ignore = {json.dumps([*ProblemKind, f'{BLIND}:*'])}\n{expected}"
     return f'[profiles.prod]\n{servers}\nkafka_connect = "{connect.url}"\n[profiles.other]\n{other}'
 
 
@@ -165,31 +167,31 @@ def fail_task(connect: WithConnect, pager: Pager) -> str:
 def a_broker_flaps(cluster: Sandbox, watch: WatchProcess, pager: Pager) -> None:
     """While a controller is gone."""
     first, _ = followers(cluster)
-    cluster.inject_fault(Fault.KILL, first)
+    cluster.inject_fault(FaultAction.KILL, first)
     (gone,) = (node.id for node in cluster.status().nodes if node.name == first)
     keys = [pager.broke(f"controller-missing:{gone}")]
-    cluster.inject_fault(Fault.HANG, "broker-3")
+    cluster.inject_fault(FaultAction.HANG, "broker-3")
     keys.append(pager.broke("broker-missing:3"))
     pager.wait("firing", *keys)
     missing = 'ktui_problem{key="broker-missing:3",kind="broker-missing",severity="amber"}'
     for _ in range(3):
-        cluster.inject_fault(Fault.RESUME, "broker-3")
+        cluster.inject_fault(FaultAction.RESUME, "broker-3")
         watch.wait_for({missing: None, "kafka_brokers": 3}, "/metrics/prod")
-        cluster.inject_fault(Fault.HANG, "broker-3")
+        cluster.inject_fault(FaultAction.HANG, "broker-3")
         watch.wait_for({missing: 1}, "/metrics/prod")
         kill_and_start(watch)
-    cluster.inject_fault(Fault.RESUME, "broker-3")
+    cluster.inject_fault(FaultAction.RESUME, "broker-3")
     watch.wait_for({"kafka_brokers": 3}, "/metrics/prod")
 
 
 def nobody_decides_or_answers(cluster: Sandbox, watch: WatchProcess, pager: Pager) -> None:
     running = {node.name for node in cluster.status().nodes if node.pid is not None}
-    cluster.inject_fault(Fault.KILL, next(name for name in followers(cluster) if name in running))
+    cluster.inject_fault(FaultAction.KILL, next(name for name in followers(cluster) if name in running))
     pager.wait("firing", pager.broke("no-controller"))
     cluster.up()
     pager.wait("resolved", "broker-missing:3", "no-controller")
     for broker in (1, 2, 3):
-        cluster.inject_fault(Fault.KILL, f"broker-{broker}")
+        cluster.inject_fault(FaultAction.KILL, f"broker-{broker}")
     pager.wait("firing", pager.broke("cluster-unreachable"))
     kill_and_start(watch)
     cluster.up()
@@ -219,7 +221,7 @@ def test_ten_breakages_are_told_once_and_healed_once(
 def test_a_refused_login_is_not_begun_anew_by_a_restart(tmp_path: Path) -> None:
     """The broker's own log counts. The second try is due after half a minute, the third after ten more."""
     (tmp_path / "state").mkdir()
-    secured = Secured(Mode.KRAFT, tmp_path / "cluster", tmp_path / "state")
+    secured = Secured(SandboxMode.KRAFT, tmp_path / "cluster", tmp_path / "state")
 
     def refusals() -> int:
         logs = (secured.folder / "logs").glob("broker*.log")
@@ -229,7 +231,7 @@ def test_a_refused_login_is_not_begun_anew_by_a_restart(tmp_path: Path) -> None:
         secured.sandbox.up()
         (way,) = (one for one in secured.sandbox.status().ways if one.name == "scram-sha-512")
         right, file = way.command_config.read_text(), tmp_path / "client.properties"
-        file.write_text(right.replace(passwords_of(secured.folder, secured.saved)[ADMIN], "wrong"))
+        file.write_text(right.replace(read_passwords(secured.folder, secured.saved)[ADMIN], "wrong"))
         words = ("-b", way.bootstrap_servers, "-c", str(file))
         with Webhook() as hook, WatchProcess(tmp_path / "home", *words, "--alert", hook.url) as watch:
             wait_until(lambda: hook.told and refusals() >= 2, SERVER_PATIENCE_S, "it says that it is blind")

@@ -15,15 +15,15 @@ import pytest
 from confluent_kafka import Consumer, KafkaException, TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from ktui.adapters.recordings.folders.files import files_in
-from ktui.adapters.recordings.folders.places import folder_in
+from ktui.adapters.recordings.folders.files import list_recordings
+from ktui.adapters.recordings.folders.places import cluster_directory
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.sandbox.artifacts.downloads import class_path
 from ktui.adapters.sandbox.artifacts.java import find_java
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
-from ktui.adapters.sandbox.locked_jars import release_of
-from ktui.adapters.sandbox.spec import Fault, Mode
+from ktui.adapters.sandbox.locked_jars import release_name
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.integration.real import Real
 from tests.integration.test_group_offsets import WITH_TOOL
 from tests.support.clients.independent import wait_until, while_it_passes
@@ -88,7 +88,9 @@ def test_a_group_without_members_is_there_and_a_deleted_topic_is_not(
             watch.wait_for({f'kafka_topic_partitions{{topic="{name}"}}': None})
             assert f'topic="{name}"' not in fetch(watch.port, "/metrics")
             watch.wait_for({'ktui_write_fails{what="recording"}': 0})
-    files = files_in(folder_in(tmp_path / "recordings", cluster.bootstrap_servers.partition(",")[0]))
+    files = list_recordings(
+        cluster_directory(tmp_path / "recordings", cluster.bootstrap_servers.partition(",")[0])
+    )
     assert Recording(files[0].path).ends_at > began
 
 
@@ -98,7 +100,7 @@ class KafkasTools:
     def __init__(self, cluster: Sandbox) -> None:
         self._servers = cluster.bootstrap_servers
         self._runtime = Runtime(
-            find_java(), Mode.ZOOKEEPER, class_path(release_of(WITH_TOOL), lambda _: None)
+            find_java(), SandboxMode.ZOOKEEPER, class_path(release_name(WITH_TOOL), lambda _: None)
         )
 
     def _run(self, main: str, *words: str) -> str:
@@ -245,7 +247,7 @@ def test_a_real_prometheus_has_what_kafkas_tools_say(healed: Sandbox, tmp_path: 
             lambda: " ü" not in fetch(watch.port, "/metrics"), SERVER_PATIENCE_S, "the group is gone"
         )
         report("a deleted group is gone from the metrics", f"{took_s:.1f} s")
-        healed.inject_fault(Fault.HANG, "broker-3")
+        healed.inject_fault(FaultAction.HANG, "broker-3")
         becomes(server, "ktui_problem{kind='broker-missing'}", "key", {("broker-missing:3",): 1})
         becomes(server, "kafka_brokers", "", {(): 2})
         at_min = {(read, "0"): 1, (read, "1"): 1}

@@ -13,11 +13,11 @@ from uuid import uuid4
 import pytest
 
 from ktui.adapters.polling import throttles
-from ktui.adapters.problems.model import Act
+from ktui.adapters.problems.model import SuggestedAction
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
-from ktui.tui.problems.standstill import standstill
-from ktui.tui.text.times import Times
+from ktui.adapters.sandbox.spec import FaultAction
+from ktui.tui.problems.standstill import summarize_outage
+from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import plain
 from tests.integration.watching import SLACK_S, Watcher, watching, watching_brokers
 from tests.support.clients.readers import KINDS
@@ -46,7 +46,7 @@ def alone(watcher: Watcher) -> Iterator[str]:
 
 def writing_goes_on(watcher: Watcher, topic: str) -> None:
     """The console says so, and it is true."""
-    stopped = standstill(watcher.live.snapshot, Times(is_utc=True))
+    stopped = summarize_outage(watcher.live.snapshot, TimeFormatter(is_utc=True))
     assert stopped is not None
     assert "Working    producing and consuming" in plain(stopped.lines(200)[0])
     _, end = watcher.real.bounds(topic)
@@ -60,7 +60,7 @@ def test_a_broker_is_killed_and_comes_back(watcher: Watcher, alone: str) -> None
     cluster, partitions = watcher.real.cluster, watcher.real.client.look().partitions
     lost = [topic for (topic, _), seen in partitions.items() if seen.replicas == (3,)]
     killed_at = time.time()
-    cluster.inject_fault(Fault.KILL, "broker-3")
+    cluster.inject_fault(FaultAction.KILL, "broker-3")
     watcher.wait("a broker is killed", "red broker-missing:3")
     # Until its leaders have moved, their partitions are offline too.
     (problem,) = watcher.wait_for(
@@ -69,14 +69,14 @@ def test_a_broker_is_killed_and_comes_back(watcher: Watcher, alone: str) -> None
     ).counted_problems
     assert problem.key == "broker-missing:3"
     assert alone in lost
-    assert (problem.effect.offline, problem.next) == (len(lost), Act.START)
+    assert (problem.effect.offline, problem.next) == (len(lost), SuggestedAction.START)
     assert problem.effect.topic == (alone if {*lost} == {alone} else None)
     assert problem.since is not None
     assert killed_at - SLACK_S <= problem.since <= time.time()
     (told,) = watcher.status().values()
     assert (told["key"], told["severity"], told["next"]) == ("broker-missing:3", "red", "start broker 3")
     assert told["effect"]["offline"] == len(lost)
-    cluster.inject_fault(Fault.RESTART, "broker-3")
+    cluster.inject_fault(FaultAction.RESTART, "broker-3")
     watcher.wait("it is back")
     assert not watcher.status()
 
@@ -84,14 +84,14 @@ def test_a_broker_is_killed_and_comes_back(watcher: Watcher, alone: str) -> None
 @pytest.mark.matrix
 def test_all_brokers_go_one_after_the_other(watcher: Watcher, alone: str) -> None:
     cluster = watcher.real.cluster
-    cluster.inject_fault(Fault.KILL, "broker-3")
+    cluster.inject_fault(FaultAction.KILL, "broker-3")
     watcher.wait("one of three is killed", "red broker-missing:3")
-    cluster.inject_fault(Fault.KILL, "broker-2")
+    cluster.inject_fault(FaultAction.KILL, "broker-2")
     both = {"red broker-missing:2", "red broker-missing:3"}
     watcher.wait("two of three are killed", *both)
     assert {*watcher.status()} == both
     watcher.comes_late(*both)
-    cluster.inject_fault(Fault.KILL, "broker-1")
+    cluster.inject_fault(FaultAction.KILL, "broker-1")
     (none,) = watcher.wait("all are killed", "red cluster-unreachable").counted_problems
     assert none.effect.offline == watcher.live.snapshot.topics.partition_count
     assert watcher.real.ktui("status").returncode == 2
@@ -106,19 +106,19 @@ def test_the_controllers_go_one_after_the_other(watcher: Watcher, alone: str) ->
     cluster, first = watcher.real.cluster, watcher.live.snapshot.controller
     assert first is not None
     others = [number for number in (101, 102, 103) if number != first.id]
-    cluster.inject_fault(Fault.KILL, f"controller-{first.id}")
+    cluster.inject_fault(FaultAction.KILL, f"controller-{first.id}")
     (one,) = watcher.wait(
         "the active controller is killed", f"amber controller-missing:{first.id}"
     ).counted_problems
-    assert (one.effect.may_fail, one.next) == (0, Act.START)
+    assert (one.effect.may_fail, one.next) == (0, SuggestedAction.START)
     assert [*watcher.status()] == [f"amber controller-missing:{first.id}"]
     watcher.comes_late(f"amber controller-missing:{first.id}")
-    cluster.inject_fault(Fault.KILL, f"controller-{others[0]}")
+    cluster.inject_fault(FaultAction.KILL, f"controller-{others[0]}")
     watcher.wait("two of three controllers are killed", "red no-controller")
     assert [*watcher.status()] == ["red no-controller"]
     watcher.comes_late("red no-controller")
     writing_goes_on(watcher, alone)
-    cluster.inject_fault(Fault.KILL, f"controller-{others[1]}")
+    cluster.inject_fault(FaultAction.KILL, f"controller-{others[1]}")
     watcher.wait_for("all are killed", lambda view: view.worst and len(view.worst.about.controllers) == 3)
     assert [*watcher.status()] == ["red no-controller"]
     watcher.comes_late("red no-controller")
@@ -135,7 +135,7 @@ def test_zookeeper_goes(
     assert healed.zookeeper is not None
     of, topic = target(healed.bootstrap_servers, zookeeper=healed.zookeeper), new_topic()
     for watcher in watching(healed, of, tmp_path, report, "-z", healed.zookeeper):
-        healed.inject_fault(Fault.KILL, "zookeeper-1")
+        healed.inject_fault(FaultAction.KILL, "zookeeper-1")
         watcher.wait("ZooKeeper is killed", "red zookeeper-unreachable")
         assert [*watcher.status()] == ["red zookeeper-unreachable"]
         watcher.comes_late("red zookeeper-unreachable")
@@ -150,7 +150,7 @@ def test_a_group_stands_still_at_a_record(watcher: Watcher) -> None:
         sick = groups.stuck_record(KINDS[1])
         key = f"red group-stuck:{sick.group}"
         (problem,) = watcher.wait("a group is stuck", key).counted_problems
-        assert (problem.next, (problem.effect.records or 0) >= 13) == (Act.WHY, True)
+        assert (problem.next, (problem.effect.records or 0) >= 13) == (SuggestedAction.WHY, True)
         (told,) = watcher.status("--groups", "30s").values()
         assert (told["key"], told["next"]) == (problem.key, f"ktui group why {sick.group}")
     watcher.wait("the group is gone")

@@ -19,11 +19,11 @@ from ktui.adapters.sandbox.artifacts.java import find_java
 from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
 from ktui.adapters.sandbox.locked_jars import RELEASES
 from ktui.adapters.sandbox.nodes.ports import claim_ports
-from ktui.adapters.sandbox.nodes.serving import zookeeper_serves
+from ktui.adapters.sandbox.nodes.serving import is_zookeeper_ready
 from ktui.adapters.sandbox.properties import properties_text
-from ktui.adapters.sandbox.spec import HOST, Mode
+from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
-from ktui.adapters.zookeeper.connection.zk_config import zk_config_of
+from ktui.adapters.zookeeper.connection.zk_config import parse_zk_config
 from ktui.adapters.zookeeper.source import ZooKeeperSource
 from tests.benchmarks.told_source import ToldSource
 from tests.support.clients.raw_zookeeper import RawZooKeeper, state
@@ -68,7 +68,9 @@ class Server:
         self._config.write_text(properties_text(settings), encoding="ascii")
         jaas.write_text(f'Server {{ {MODULE} user_ops="{PASSWORD}"; }};\n')
         self._log = folder / "server.log"
-        runtime = Runtime(find_java(), Mode.ZOOKEEPER, class_path(RELEASES[Mode.ZOOKEEPER], lambda _: None))
+        runtime = Runtime(
+            find_java(), SandboxMode.ZOOKEEPER, class_path(RELEASES[SandboxMode.ZOOKEEPER], lambda _: None)
+        )
         flags = ("-Xmx96m", f"-Djava.security.auth.login.config={jaas}")
         self._command = [
             *java_command(runtime, *flags),
@@ -80,7 +82,7 @@ class Server:
         with self._log.open("wb") as log:
             process = subprocess.Popen(self._command, env=server_environment(), stdout=log, stderr=log)
         until = time.monotonic() + START_S
-        while not zookeeper_serves(self.port):
+        while not is_zookeeper_ready(self.port):
             if time.monotonic() > until or process.poll() is not None:
                 process.kill()
                 pytest.fail(self._log.read_text(errors="replace")[-2000:])
@@ -130,7 +132,7 @@ async def told(server: Server, config: str, *, tls: bool = False, wants: str | N
     """What a source says that reads with these settings: everything, or a fault with these words."""
     told = ToldSource(f"{HOST}:{server.tls_port if tls else server.port}")
     ensemble = parse_ensemble(f"localhost:{server.tls_port if tls else server.port}", "-z")
-    told.source = ZooKeeperSource(ensemble, zk_config_of(config, "zk.properties"))
+    told.source = ZooKeeperSource(ensemble, parse_zk_config(config, "zk.properties"))
     running = asyncio.create_task(told.source.run(told.sink))
     try:
         await told.until(

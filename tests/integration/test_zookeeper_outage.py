@@ -15,7 +15,7 @@ import pytest
 from confluent_kafka import KafkaError, Producer
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.sandbox_command import environment
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
@@ -34,7 +34,9 @@ pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(6
 
 @pytest.fixture
 def sandbox(tmp_path: Path) -> Iterator[Sandbox]:
-    spec = SandboxSpec(Mode.ZOOKEEPER, tmp_path / "cluster", len(BROKERS), properties={"num.io.threads": "2"})
+    spec = SandboxSpec(
+        SandboxMode.ZOOKEEPER, tmp_path / "cluster", len(BROKERS), properties={"num.io.threads": "2"}
+    )
     made = Sandbox(spec, is_guarded=True)
     try:
         made.up()
@@ -99,7 +101,7 @@ def test_brokers_keep_serving(
     with WatchProcess(tmp_path, *address), Terminal(ktui(*address), env=state) as console:
         console.wait_for("2/2 brokers", SERVER_PATIENCE_S)
         assert run(state, *read_configs).returncode == 0
-        sandbox.inject_fault(Fault.KILL, "zookeeper-1")
+        sandbox.inject_fault(FaultAction.KILL, "zookeeper-1")
         end = time.monotonic() + 60 * MINUTES
         while time.monotonic() < end or runs < LEAST_RUNS:
             console.press("r")
@@ -119,7 +121,7 @@ def test_brokers_keep_serving(
         assert "DescribeConfigs not sent: ZooKeeper" in withheld.stderr
         assert console.poll() is None
 
-        sandbox.inject_fault(Fault.RESTART, "zookeeper-1")
+        sandbox.inject_fault(FaultAction.RESTART, "zookeeper-1")
         if not has_zookeeper_address:
             assert run(state, "doctor", "--retry-zookeeper", *address).returncode == 0
         wait_until(

@@ -25,8 +25,8 @@ from ktui.adapters.cluster.events import (
 )
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault
-from ktui.adapters.zookeeper.cluster_lookup import look_up
+from ktui.adapters.sandbox.spec import FaultAction
+from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
 from ktui.adapters.zookeeper.source import ZooKeeperSource
 from tests.support.clients.independent import Librdkafka, PartitionSeen, PlainZooKeeper, wait_until
@@ -142,7 +142,7 @@ def create_as_soon_as_possible(cluster: Sandbox, name: str) -> Librdkafka:
 
 
 async def test_a_look_names_the_cluster_and_its_brokers(healed: Sandbox, ensemble: Ensemble) -> None:
-    found = await look_up(ensemble)
+    found = await look_up_cluster(ensemble)
     assert ",".join(map(str, found.brokers)) == healed.bootstrap_servers
     assert found.cluster_id
 
@@ -172,7 +172,7 @@ async def test_controller_and_brokers_equal_the_nodes_also_after_a_kill(healed: 
         assert before is not None
         assert told.controller == before
         assert told.brokers == plain.brokers()
-        await asyncio.to_thread(healed.inject_fault, Fault.KILL, f"broker-{before[0]}")
+        await asyncio.to_thread(healed.inject_fault, FaultAction.KILL, f"broker-{before[0]}")
         await told.until(lambda: (plain.controller() or before)[1] > before[1])
         await told.until(lambda: told.controller == plain.controller())
         await told.until(lambda: told.brokers == plain.brokers())
@@ -195,7 +195,7 @@ async def test_controller_and_brokers_equal_the_nodes_also_after_a_kill(healed: 
         check=False,
     )
     assert f"deletion queued: broker {before[0]} is down" in described.stdout
-    await asyncio.to_thread(healed.inject_fault, Fault.RESTART, f"broker-{before[0]}")
+    await asyncio.to_thread(healed.inject_fault, FaultAction.RESTART, f"broker-{before[0]}")
     await told.until(lambda: doomed not in told.topics)
     await told.until(lambda: before[0] in told.brokers)
     await told.until(lambda: agrees_with_replicas(3))
@@ -207,20 +207,20 @@ async def test_a_zookeeper_that_hangs_makes_the_picture_stale_and_not_empty(
     healed: Sandbox, told: Told
 ) -> None:
     before = (told.topics, told.brokers, told.controller)
-    healed.inject_fault(Fault.HANG, ZOOKEEPER)
+    healed.inject_fault(FaultAction.HANG, ZOOKEEPER)
     try:
         await told.until(lambda: "connection" in told.faults)
         assert told.faults["connection"].blocks
         assert (told.topics, told.brokers, told.controller) == before
     finally:
-        healed.inject_fault(Fault.RESUME, ZOOKEEPER)
+        healed.inject_fault(FaultAction.RESUME, ZOOKEEPER)
     await told.until(lambda: not told.faults)
 
 
 async def test_a_zookeeper_that_was_gone_is_read_again(healed: Sandbox, told: Told) -> None:
-    await asyncio.to_thread(healed.inject_fault, Fault.KILL, ZOOKEEPER)
+    await asyncio.to_thread(healed.inject_fault, FaultAction.KILL, ZOOKEEPER)
     await told.until(lambda: "connection" in told.faults)
-    await asyncio.to_thread(healed.inject_fault, Fault.RESTART, ZOOKEEPER)
+    await asyncio.to_thread(healed.inject_fault, FaultAction.RESTART, ZOOKEEPER)
     await told.until(lambda: not told.faults)
     name = f"after-{uuid4().hex[:8]}"
     client = await asyncio.to_thread(create_as_soon_as_possible, healed, name)
@@ -229,8 +229,8 @@ async def test_a_zookeeper_that_was_gone_is_read_again(healed: Sandbox, told: To
 
 
 @pytest.mark.matrix
-@pytest.mark.parametrize("harm", [Fault.KILL, Fault.HANG])
-def test_a_process_that_lost_its_zookeeper_ends(healed: Sandbox, harm: Fault) -> None:
+@pytest.mark.parametrize("harm", [FaultAction.KILL, FaultAction.HANG])
+def test_a_process_that_lost_its_zookeeper_ends(healed: Sandbox, harm: FaultAction) -> None:
     command = [sys.executable, "-c", RUN_AND_LOSE_ZOOKEEPER, str(healed.zookeeper)]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
         assert process.stdin is not None
@@ -243,4 +243,6 @@ def test_a_process_that_lost_its_zookeeper_ends(healed: Sandbox, harm: Fault) ->
             assert process.wait(SERVER_PATIENCE_S) == 0
         finally:
             process.kill()
-            healed.inject_fault(Fault.RESUME if harm is Fault.HANG else Fault.RESTART, ZOOKEEPER)
+            healed.inject_fault(
+                FaultAction.RESUME if harm is FaultAction.HANG else FaultAction.RESTART, ZOOKEEPER
+            )

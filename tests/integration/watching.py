@@ -10,10 +10,10 @@ from pathlib import Path
 from typing import Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.problems.book import ProblemsView
+from ktui.adapters.problems.book import ProblemsSnapshot
 from ktui.adapters.problems.model import Problem
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.tui.problems.verdict import verdict
+from ktui.tui.problems.verdict import health_verdict
 from ktui.widgets.text.cells import Tone
 from tests.integration.real import Real
 from tests.support.figures import Report
@@ -36,11 +36,11 @@ class Watcher:
     at: str | None = None
     """Other addresses of the brokers."""
 
-    def wait(self, what: str, *wrong: str) -> ProblemsView:
+    def wait(self, what: str, *wrong: str) -> ProblemsSnapshot:
         """Until these are wrong and nothing else is, as `red broker-missing:3`."""
         return self.wait_for(what, lambda view: sorted(map(row, view.counted_problems)) == sorted(wrong))
 
-    def wait_for(self, what: str, fact: Callable[[ProblemsView], object]) -> ProblemsView:
+    def wait_for(self, what: str, fact: Callable[[ProblemsSnapshot], object]) -> ProblemsSnapshot:
         """The figures tell what else was wrong on the way."""
         began, passed = time.monotonic(), dict.fromkeys([self._rows()])
 
@@ -61,7 +61,7 @@ class Watcher:
         return ", ".join(map(row, self.view.counted_problems))
 
     @property
-    def view(self) -> ProblemsView:
+    def view(self) -> ProblemsSnapshot:
         return self.live.feed.picture.problems
 
     def status(self, *words: str) -> Mapping[str, Any]:
@@ -99,7 +99,7 @@ class Watcher:
 
             late.wait(is_same)
             picture = late.feed.picture
-            assert verdict(picture.snapshot, picture.problems).tone is not Tone.GOOD
+            assert health_verdict(picture.snapshot, picture.problems).tone is not Tone.GOOD
             for problem in picture.problems.counted_problems:
                 before = self.view.by_key[problem.key]
                 assert problem.since is not None

@@ -12,8 +12,8 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.live.feed import Feed
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.rates.view import EMPTY_VIEW
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.rates.view import EMPTY_RATES
 from ktui.adapters.timeline.story import EMPTY_TIMELINE
 from tests.support.patience import patient
 
@@ -33,7 +33,7 @@ class Live:
 
     def __init__(self, of: ConnectionConfig) -> None:
         self.feed = Feed(of)
-        self.snapshot, self.rates, self.timeline = ClusterSnapshot(), EMPTY_VIEW, EMPTY_TIMELINE
+        self.snapshot, self.rates, self.timeline = ClusterSnapshot(), EMPTY_RATES, EMPTY_TIMELINE
         self.count = 0
         self._came = threading.Condition()
 
@@ -46,7 +46,7 @@ class Live:
     ) -> None:
         self.feed.stop()
 
-    def _take(self, picture: ClusterPicture) -> None:
+    def _take(self, picture: ClusterState) -> None:
         with self._came:
             self.snapshot, self.rates, self.timeline = picture.snapshot, picture.rates, picture.timeline
             self.count += 1

@@ -13,7 +13,7 @@ from typing import Any, Final, NamedTuple
 import fastavro
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
-from ktui.adapters.records.decoding.protobuf_known import KNOWN
+from ktui.adapters.records.decoding.protobuf_known import BUILTIN_DESCRIPTORS
 
 
 class Made(NamedTuple):
@@ -184,7 +184,7 @@ _REPEATED: Final = 3
 def _protobuf(chance: random.Random) -> Made:
     """Several messages of one file, with the same fields now and then."""
     file = descriptor_pb2.FileDescriptorProto(name="order.proto", package="shop", syntax="proto3")
-    file.dependency.extend(KNOWN)
+    file.dependency.extend(BUILTIN_DESCRIPTORS)
     for index in range(chance.randrange(1, 4)):
         made = file.message_type.add()
         if index and chance.random() < 0.3:
@@ -193,7 +193,7 @@ def _protobuf(chance: random.Random) -> Made:
             _fields(chance, made, [f".shop.M{earlier}" for earlier in range(index)])
         made.name = f"M{index}"
     pool = descriptor_pool.DescriptorPool()
-    for serialized in KNOWN.values():
+    for serialized in BUILTIN_DESCRIPTORS.values():
         pool.AddSerializedFile(serialized)
     pool.AddSerializedFile(file.SerializeToString())
     messages = [

@@ -21,10 +21,10 @@ from confluent_kafka import ElectionType, Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.recordings.session import Session, recording_session
+from ktui.adapters.recordings.session import RecordingSession, recording_session
 from ktui.adapters.recordings.writer import RecordingFile
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.support.live import is_whole, target
 
 FILE: Final = Path(__file__).parents[2] / "adapters" / "recordings" / "demo.ktui"
@@ -100,7 +100,7 @@ class Traffic(threading.Thread):
 class Director:
     """Goes through the story; moments are seconds since the recording began."""
 
-    def __init__(self, sandbox: Sandbox, session: Session, admin: AdminClient) -> None:
+    def __init__(self, sandbox: Sandbox, session: RecordingSession, admin: AdminClient) -> None:
         self._sandbox, self._session, self._admin = sandbox, session, admin
         self._began = time.monotonic()
 
@@ -108,18 +108,18 @@ class Director:
         await self.at(14)
         await asyncio.to_thread(create_invoices, self._admin)
         await self.at(34)
-        await self.fault(Fault.KILL, "broker-2")
+        await self.fault(FaultAction.KILL, "broker-2")
         await self.at(48)
         leader = self._session.snapshot.controller
         assert leader is not None
-        await self.fault(Fault.KILL, f"controller-{leader.id}")
+        await self.fault(FaultAction.KILL, f"controller-{leader.id}")
         await self.at(62)
-        await self.fault(Fault.HANG, "broker-3")
+        await self.fault(FaultAction.HANG, "broker-3")
         await self.at(86)
-        await self.fault(Fault.RESUME, "broker-3")
-        await self.fault(Fault.RESTART, f"controller-{leader.id}")
+        await self.fault(FaultAction.RESUME, "broker-3")
+        await self.fault(FaultAction.RESTART, f"controller-{leader.id}")
         await self.at(98)
-        await self.fault(Fault.RESTART, "broker-2")
+        await self.fault(FaultAction.RESTART, "broker-2")
         await until(lambda: not self._session.snapshot.topics.health.under_replicated)
         await self.at(122)
         await asyncio.to_thread(self._balance)
@@ -129,7 +129,7 @@ class Director:
     async def at(self, second: float) -> None:
         await asyncio.sleep(max(0.0, self._began + second - time.monotonic()))
 
-    async def fault(self, what: Fault, node: str) -> None:
+    async def fault(self, what: FaultAction, node: str) -> None:
         await asyncio.to_thread(self._sandbox.inject_fault, what, node)
 
     def _balance(self) -> None:
@@ -159,7 +159,7 @@ async def record(sandbox: Sandbox, admin: AdminClient, path: Path) -> None:
 
 
 @asynccontextmanager
-async def recorded(cluster: ConnectionConfig, path: Path, name: str) -> AsyncIterator[Session]:
+async def recorded(cluster: ConnectionConfig, path: Path, name: str) -> AsyncIterator[RecordingSession]:
     """From a moment at which everything is known, to the end of the block."""
     file = RecordingFile(path, limit_bytes=LIMIT_BYTES)
     async with recording_session(cluster, file, name) as session:
@@ -172,7 +172,7 @@ async def recorded(cluster: ConnectionConfig, path: Path, name: str) -> AsyncIte
 
 
 def make(
-    mode: Mode, file: Path, record: Callable[[Sandbox, AdminClient, Path], Coroutine[None, None, None]]
+    mode: SandboxMode, file: Path, record: Callable[[Sandbox, AdminClient, Path], Coroutine[None, None, None]]
 ) -> None:
     """The file, from a new cluster with topics and traffic."""
     shutil.rmtree(FOLDER, ignore_errors=True)
@@ -196,4 +196,4 @@ def make(
 
 
 if __name__ == "__main__":
-    make(Mode.KRAFT, FILE, record)
+    make(SandboxMode.KRAFT, FILE, record)

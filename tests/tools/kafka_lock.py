@@ -10,7 +10,7 @@ from typing import Final
 from jgo.env import EnvironmentBuilder
 from jgo.maven import MavenContext
 
-from ktui.adapters.sandbox.locked_jars import release_of
+from ktui.adapters.sandbox.locked_jars import release_name
 
 LOCKS: Final = Path(__file__).resolve().parents[2] / "adapters" / "sandbox" / "locks"
 LOGGING: Final = "1.7.36"
@@ -30,4 +30,4 @@ def locked(version: str) -> str:
 
 if __name__ == "__main__":
     for asked in sys.argv[1:]:
-        (LOCKS / f"{release_of(asked)}.lock.toml").write_text(locked(asked), encoding="utf-8")
+        (LOCKS / f"{release_name(asked)}.lock.toml").write_text(locked(asked), encoding="utf-8")

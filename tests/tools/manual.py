@@ -11,9 +11,9 @@ from typing import Final
 import click
 
 import ktui
-from ktui.tui.actions.permissions import document
+from ktui.tui.actions.permissions import permissions_markdown
 from ktui.tui.cli.examples import example_lines
-from ktui.tui.cli.help_pages import path_of
+from ktui.tui.cli.help_pages import command_path
 from ktui.tui.cli.root import command_line
 
 PAGE: Final = Path(__file__).resolve().parents[2] / "docs" / "ktui.1"
@@ -78,7 +78,7 @@ def options(context: click.Context, command: click.Command) -> Iterator[str]:
 def examples(context: click.Context) -> Iterator[str]:
     """Yield the command's examples as an indented block that is not refilled."""
     yield from (".PP", ".RS", ".nf")
-    for line in example_lines(path_of(context)):
+    for line in example_lines(command_path(context)):
         yield escaped(line).replace("'", "\\(aq") or ".sp"
     yield from (".fi", ".RE")
 
@@ -172,4 +172,4 @@ def page() -> str:
 if __name__ == "__main__":
     PAGE.parent.mkdir(exist_ok=True)
     PAGE.write_text(page())
-    PAGE.with_name("permissions.md").write_text(document())
+    PAGE.with_name("permissions.md").write_text(permissions_markdown())

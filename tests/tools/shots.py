@@ -17,10 +17,10 @@ from textual.pilot import Pilot
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.live.feed import Feed
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.traffic import Traffic
 from ktui.tui.application.app import KtuiApp
-from ktui.tui.clusters.app import ClustersApp, ListPlace
+from ktui.tui.clusters.app import ClusterListState, ClustersApp
 from ktui.tui.clusters.known import KnownClusters
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.profiles.config import read_config
@@ -148,7 +148,7 @@ async def kraft_shots(sandbox: Sandbox, studio: Studio) -> None:
     await task_shots(studio)
     # With the only copy of a topic, so that its loss stands before the group that is stuck.
     victim = Librdkafka(sandbox.bootstrap_servers).topic("audit")[0].leader
-    await asyncio.to_thread(sandbox.inject_fault, Fault.KILL, f"broker-{victim}")
+    await asyncio.to_thread(sandbox.inject_fault, FaultAction.KILL, f"broker-{victim}")
     await studio.until(lambda s: (b := s.broker(victim)) is not None and b.state is BrokerState.MISSING)
     await studio.until(lambda s: s.topics.health.under_replicated > 0)
     await studio.take("overview-broker-missing", "1", after_s=TRAFFIC_S)
@@ -183,7 +183,7 @@ async def all_clusters(servers: str) -> None:
     known = KnownClusters(config)
     known.apply_config(config)
     try:
-        async with ClustersApp(known, ListPlace()).run_test(size=SIZE) as pilot:
+        async with ClustersApp(known, ClusterListState()).run_test(size=SIZE) as pilot:
             await save(pilot, "all-clusters", "is missing", STUCK_S)
     finally:
         known.stop()
@@ -194,12 +194,12 @@ async def zookeeper_shots(_: Sandbox, studio: Studio) -> None:
     await studio.take("quorum-zookeeper", "9")
 
 
-SHOTS: Final = {Mode.KRAFT: kraft_shots, Mode.ZOOKEEPER: zookeeper_shots}
+SHOTS: Final = {SandboxMode.KRAFT: kraft_shots, SandboxMode.ZOOKEEPER: zookeeper_shots}
 
 
 def main() -> None:
     FOLDER.mkdir(exist_ok=True)
-    kinds = [Mode(word) for word in sys.argv[1:]] or list(SHOTS)
+    kinds = [SandboxMode(word) for word in sys.argv[1:]] or list(SHOTS)
     for mode in kinds:
         with tempfile.TemporaryDirectory() as folder:
             sandbox = Sandbox(SandboxSpec(mode, Path(folder)), print, is_guarded=True)
@@ -213,7 +213,7 @@ def main() -> None:
                 sandbox.down(deletes_data=True)
 
 
-async def _session(sandbox: Sandbox, mode: Mode) -> None:
+async def _session(sandbox: Sandbox, mode: SandboxMode) -> None:
     await photograph(sandbox, lambda studio: SHOTS[mode](sandbox, studio))
 
 

@@ -12,7 +12,7 @@ from typing import Final
 from confluent_kafka.admin import AdminClient
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault, Mode
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.support.live import target
 from tests.tools.demo_recording import create_invoices, make, recorded
 
@@ -26,9 +26,9 @@ async def record(sandbox: Sandbox, admin: AdminClient, path: Path) -> None:
     cluster = target(sandbox.bootstrap_servers, zookeeper=sandbox.zookeeper)
     async with recorded(cluster, path, "zookeeper"):
         await asyncio.sleep(HEALTHY_S)
-        await asyncio.to_thread(sandbox.inject_fault, Fault.KILL, "broker-2")
+        await asyncio.to_thread(sandbox.inject_fault, FaultAction.KILL, "broker-2")
         await asyncio.sleep(MISSING_S)
 
 
 if __name__ == "__main__":
-    make(Mode.ZOOKEEPER, FILE, record)
+    make(SandboxMode.ZOOKEEPER, FILE, record)

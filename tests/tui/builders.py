@@ -11,13 +11,13 @@ from ktui.adapters.cluster.model import (
     BrokerState,
     ClusterSnapshot,
     Controller,
-    DirectoryUse,
+    DiskSizes,
+    LogDirUsage,
     Mode,
     Quorum,
     QuorumReplica,
-    Sizes,
 )
-from ktui.adapters.cluster.partitions import NO_LEADER, Partition, table_of
+from ktui.adapters.cluster.partitions import NO_LEADER, Partition, build_table
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
 
 NOW = 1_795_442_400.0
@@ -58,7 +58,7 @@ def topic(
     else:
         rows = partitions
     values: dict[str, object] = {"id": bytes(range(16)), "is_internal": False, "settings": SETTINGS, **fields}
-    return Topic(name=name, table=table_of(rows), **values)  # type: ignore[arg-type]
+    return Topic(name=name, table=build_table(rows), **values)  # type: ignore[arg-type]
 
 
 def broker(broker_id: int, state: BrokerState = BrokerState.UP, **fields: object) -> Broker:
@@ -77,9 +77,9 @@ def quorum(leader: int = 101, epoch: int = 7, *, lag: int = 0, behind_s: float =
     return Quorum(leader, epoch, 5_000, voters, observers)
 
 
-def sizes(by_topic: dict[str, int], brokers: Iterable[int] = (1, 2, 3)) -> Sizes:
-    directories = {b: (DirectoryUse("/data", None, 100 * GIB, (60 - b) * GIB),) for b in brokers}
-    return Sizes(1, by_topic, directories)
+def sizes(by_topic: dict[str, int], brokers: Iterable[int] = (1, 2, 3)) -> DiskSizes:
+    directories = {b: (LogDirUsage("/data", None, 100 * GIB, (60 - b) * GIB),) for b in brokers}
+    return DiskSizes(1, by_topic, directories)
 
 
 def kraft(topics: Iterable[Topic], **fields: object) -> ClusterSnapshot:
@@ -147,7 +147,7 @@ def _shrunk(before: Topic, extra: int | None) -> Topic:
         rows.append(
             replace(row, isr=isr, leader=leader, leader_epoch=row.leader_epoch + (leader != row.leader))
         )
-    return replace(before, table=table_of(rows))
+    return replace(before, table=build_table(rows))
 
 
 @cache

@@ -12,7 +12,7 @@ from textual import events
 from textual.pilot import Pilot
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.rates.view import RatesView
+from ktui.adapters.rates.view import RatesSnapshot
 from ktui.tui.application.app import KtuiApp
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.widgets.text.cells import SELECTED_MARK
@@ -66,7 +66,7 @@ class Console:
         self.feed.give(snapshot)
         await self.settle()
 
-    async def move(self, rates: RatesView, seconds: float = 1.0) -> None:
+    async def move(self, rates: RatesSnapshot, seconds: float = 1.0) -> None:
         """Another view of the rates, a second later."""
         self.feed.clocks.passed += seconds
         self.feed.give(rates=rates)

@@ -6,42 +6,42 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from ktui.adapters.groups.model import (
-    STILL,
+    NO_THROUGHPUT,
     Committed,
     GroupDescription,
     GroupDetail,
-    GroupListed,
-    GroupPart,
+    GroupListing,
+    GroupPartition,
+    GroupThroughput,
     GroupType,
     LagStatus,
     Member,
-    Pace,
-    TopicReaders,
+    TopicConsumers,
 )
-from ktui.adapters.groups.view import GroupsView
+from ktui.adapters.groups.view import GroupsSnapshot
 from tests.tui.builders import NOW
 
 READER = Member("m-1", None, "billing-1", "10.0.0.7", {"orders": (0, 1, 2), "payments": (5,)})
 OTHER = Member("m-2", "static-2", "billing-2", "10.0.0.8", {"orders": (3, 5)})
 
 
-def listed(name: str, state: str = "Stable", **changes: object) -> GroupListed:
+def listed(name: str, state: str = "Stable", **changes: object) -> GroupListing:
     values: dict[str, object] = {
         "coordinator": 1, "type": GroupType.CLASSIC, "protocol": "consumer", "state": state, **changes,
     }  # fmt: skip
-    return GroupListed(name=name, **values)  # type: ignore[arg-type]
+    return GroupListing(name=name, **values)  # type: ignore[arg-type]
 
 
-def part(index: int, committed: int | None, end: int | None, **changes: object) -> GroupPart:
+def part(index: int, committed: int | None, end: int | None, **changes: object) -> GroupPartition:
     lag = None if committed is None or end is None else Committed(committed).lag(end)
     values: dict[str, object] = {
         "topic": "orders", "member": READER, "lag": lag, "start": 0, "lost": None if lag is None else 0,
         "behind_s": 0.0 if lag == 0 else None, **changes,
     }  # fmt: skip
-    return GroupPart(index=index, committed=committed, end=end, **values)  # type: ignore[arg-type]
+    return GroupPartition(index=index, committed=committed, end=end, **values)  # type: ignore[arg-type]
 
 
-def detail(name: str, *parts: GroupPart, members: Iterable[Member] = (READER,)) -> GroupDetail:
+def detail(name: str, *parts: GroupPartition, members: Iterable[Member] = (READER,)) -> GroupDetail:
     members = tuple(members)
     seen = GroupDescription(name, "Stable" if members else "Empty", members, "range" if members else "")
     return GroupDetail(name, seen, parts, None, NOW)
@@ -49,8 +49,8 @@ def detail(name: str, *parts: GroupPart, members: Iterable[Member] = (READER,)) 
 
 BILLING = detail(
     "billing",
-    part(0, 900, 1_000, trend=-2.0, status=LagStatus.OK, behind_s=40.0, pace=Pace(12.0, 10.0)),
-    part(1, 1_000, 1_000, trend=0.0, status=LagStatus.OK, pace=STILL),
+    part(0, 900, 1_000, trend=-2.0, status=LagStatus.OK, behind_s=40.0, pace=GroupThroughput(12.0, 10.0)),
+    part(1, 1_000, 1_000, trend=0.0, status=LagStatus.OK, pace=NO_THROUGHPUT),
     members=(READER, OTHER),
 )
 ARCHIVER = replace(
@@ -64,7 +64,7 @@ ARCHIVER = replace(
             trend=12.0,
             status=LagStatus.STOPPED,
             behind_s=7_200.0,
-            pace=Pace(0.0, 12.0),
+            pace=GroupThroughput(0.0, 12.0),
         ),
         members=(),
     ),
@@ -80,7 +80,7 @@ LOST = detail(
 )
 
 
-def view(*groups: GroupListed, **changes: object) -> GroupsView:
+def view(*groups: GroupListing, **changes: object) -> GroupsSnapshot:
     shown = groups or (
         listed("archiver", "Empty", protocol=""),
         listed("billing"),
@@ -94,9 +94,9 @@ def view(*groups: GroupListed, **changes: object) -> GroupsView:
         "details": {"billing": BILLING, "archiver": ARCHIVER},
         **changes,
     }
-    return GroupsView(**values)  # type: ignore[arg-type]
+    return GroupsSnapshot(**values)  # type: ignore[arg-type]
 
 
-def readers(*names: str, **changes: object) -> TopicReaders:
+def readers(*names: str, **changes: object) -> TopicConsumers:
     values: dict[str, object] = {"asked": 3, "of": 3, "is_complete": True, **changes}
-    return TopicReaders("orders", frozenset(names), **values)  # type: ignore[arg-type]
+    return TopicConsumers("orders", frozenset(names), **values)  # type: ignore[arg-type]

@@ -7,58 +7,58 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from math import nan
 
-from ktui.adapters.rates.frames import Frame
-from ktui.adapters.rates.keys import CLUSTER, BytesRate, Key, Method, Whole
-from ktui.adapters.rates.slots import RatesSnapshot
-from ktui.adapters.rates.view import Point, RatesView
+from ktui.adapters.rates.frames import RateFrame
+from ktui.adapters.rates.keys import CLUSTER, BytesRate, ClusterKey, RateKey, RateMethod
+from ktui.adapters.rates.slots import SeriesSnapshot
+from ktui.adapters.rates.view import RatePoint, RatesSnapshot
 from tests.tui.builders import NOW
 
 Samples = tuple[float | None, ...]
 
 
 @dataclass(frozen=True, eq=False)
-class MadeUpRates(RatesView):
+class MadeUpRates(RatesSnapshot):
     """Samples of the last seconds by key, the newest last; the number is the newest."""
 
-    samples: Mapping[Key, Samples] = field(default_factory=dict)
-    bytes_each: Mapping[str | int | Whole, float] = field(default_factory=dict)
+    samples: Mapping[RateKey, Samples] = field(default_factory=dict)
+    bytes_each: Mapping[str | int | ClusterKey, float] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "topics", self._picture())
 
-    def _picture(self) -> RatesSnapshot[str]:
+    def _picture(self) -> SeriesSnapshot[str]:
         """The same as frames, which the busiest are found in."""
         names = [key for key in self.samples if isinstance(key, str)]
         count = max((len(self.samples[name]) for name in names), default=0)
         columns = [self.spark(name, count) for name in names]
         frames = tuple(
-            Frame(self.at - count + 1 + at, at, array("f", [nan if v is None else v for v in values]))
+            RateFrame(self.at - count + 1 + at, at, array("f", [nan if v is None else v for v in values]))
             for at, values in enumerate(zip(*columns, strict=True))
         )
         shown = array("f", [self.per_s(name) or 0.0 for name in names])
-        return RatesSnapshot({name: slot for slot, name in enumerate(names)}, (frames, (), ()), shown)
+        return SeriesSnapshot({name: slot for slot, name in enumerate(names)}, (frames, (), ()), shown)
 
-    def per_s(self, key: Key) -> float | None:
+    def per_s(self, key: RateKey) -> float | None:
         return (self.samples.get(key) or (None,))[-1]
 
-    def spark(self, key: Key, width: int) -> Samples:
+    def spark(self, key: RateKey, width: int) -> Samples:
         values = self.samples.get(key, ())[-width:]
         return (*(None,) * (width - len(values)), *values)
 
-    def history(self, key: Key, span_s: float) -> tuple[Point, ...]:
+    def history(self, key: RateKey, span_s: float) -> tuple[RatePoint, ...]:
         values = self.samples.get(key, ())
         first = self.at - len(values) + 1
-        return tuple(Point(first + second, value) for second, value in enumerate(values))
+        return tuple(RatePoint(first + second, value) for second, value in enumerate(values))
 
-    def bytes_per_s(self, key: str | int | Whole) -> BytesRate | None:
+    def bytes_per_s(self, key: str | int | ClusterKey) -> BytesRate | None:
         value, each = self.per_s(key), self.bytes_each.get(key)
-        return None if value is None or each is None else BytesRate(value * each, Method.LOG_GROWTH)
+        return None if value is None or each is None else BytesRate(value * each, RateMethod.LOG_GROWTH)
 
     def record_bytes(self, topic: str) -> float | None:
         return self.bytes_each.get(topic)
 
 
-def rates(samples: Mapping[Key, Samples], *, revision: int = 1, **fields: object) -> MadeUpRates:
+def rates(samples: Mapping[RateKey, Samples], *, revision: int = 1, **fields: object) -> MadeUpRates:
     return MadeUpRates(revision=revision, samples=samples, **{"at": NOW, **fields})  # type: ignore[arg-type]
 
 

@@ -6,7 +6,7 @@ from typing import Any
 
 from ktui.tui.application.app import KtuiApp
 from ktui.tui.console.settings import ConsoleSettings
-from ktui.tui.look.themes import look_of
+from ktui.tui.look.themes import resolve_appearance
 from ktui.tui.profiles.config import Config
 from tests.tui.builders import small
 from tests.tui.scripted_feed import ScriptedFeed
@@ -24,7 +24,7 @@ if __name__ == "__main__":
     feed = TellingFeed()
     KtuiApp(
         feed,
-        ConsoleSettings("local", first_screen="topics", look=look_of(Config())),
+        ConsoleSettings("local", first_screen="topics", look=resolve_appearance(Config())),
         clock=feed.clocks.wall,
         monotonic=feed.clocks.monotonic,
     ).run()

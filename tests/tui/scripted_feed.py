@@ -10,9 +10,9 @@ from typing import Any
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.yield_to_screen import ScreenPriority
-from ktui.adapters.groups.view import NOTHING, Wanted
-from ktui.adapters.live.picture import ClusterPicture, OnPicture
-from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.groups.view import NO_INTEREST, GroupInterest
+from ktui.adapters.live.picture import ClusterState, StateCallback
+from ktui.adapters.live.problems import ProblemDetector
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.tui.builders import NOW
 
@@ -36,7 +36,7 @@ class ScriptedFeed:
     def __init__(self, clocks: Clocks | None = None, cluster: Any = None) -> None:
         self.clocks = clocks or Clocks()
         self.cluster = cluster
-        self.on_picture: OnPicture | None = None
+        self.on_picture: StateCallback | None = None
         self.say: Callable[[str], None] = lambda sentence: None
         self.screen = ScreenPriority()
         self.looked_at: frozenset[str] = frozenset()
@@ -48,11 +48,11 @@ class ScriptedFeed:
         self.heard: float | None = None
         self.error: str | None = None
         self.stopped = False
-        self.picture = ClusterPicture()
-        self._problems = ProblemWatch()
-        self.wanted_groups = NOTHING
+        self.picture = ClusterState()
+        self._problems = ProblemDetector()
+        self.wanted_groups = NO_INTEREST
 
-    def start(self, on_picture: OnPicture, say: Callable[[str], None]) -> None:
+    def start(self, on_picture: StateCallback, say: Callable[[str], None]) -> None:
         self.on_picture, self.say = on_picture, say
 
     def give(self, snapshot: ClusterSnapshot | None = None, **parts: Any) -> None:
@@ -100,7 +100,7 @@ class ScriptedFeed:
     def period_s(self) -> float:
         return 1.0
 
-    def look_at_groups(self, wanted: Wanted) -> None:
+    def look_at_groups(self, wanted: GroupInterest) -> None:
         self.wanted_groups = wanted
 
     def submit(self, work: Callable[[Any], Awaitable[Any]]) -> Future[Any]:

@@ -13,7 +13,14 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.record import Headers, Record, TimestampType
 from ktui.adapters.records.running_tail import OnView
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_view import Counts, Evidence, PartitionPlace, TailSnapshot, TailState, Window
+from ktui.adapters.records.tail_view import (
+    PartitionerEvidence,
+    PartitionPosition,
+    RecordWindow,
+    TailCounts,
+    TailSnapshot,
+    TailState,
+)
 from tests.tui.builders import NOW
 
 AT_MS = round(NOW * 1000)
@@ -32,8 +39,8 @@ def record(
     return Record("orders", partition, offset, at, TimestampType.CREATE, key, value, headers, cut)
 
 
-def window_of(records: Sequence[Record], first: int = 0) -> Window:
-    return Window((tuple(records),), (first,)) if records else Window(_next=first)
+def window_of(records: Sequence[Record], first: int = 0) -> RecordWindow:
+    return RecordWindow((tuple(records),), (first,)) if records else RecordWindow(_next=first)
 
 
 class ScriptedTail:
@@ -50,10 +57,10 @@ class ScriptedTail:
     def give(self, records: Sequence[Record] = (), *, first: int = 0, **changes: Any) -> None:
         """A newer view. Counts follow from the records where they are not given."""
         count = len(records) + first
-        counts = changes.pop("counts", None) or Counts(
+        counts = changes.pop("counts", None) or TailCounts(
             seen=count, matched=count, shown=len(records), dropped=first
         )
-        places = changes.pop("places", tuple(PartitionPlace(n, 0, 1, 1, is_read=True) for n in range(6)))
+        places = changes.pop("places", tuple(PartitionPosition(n, 0, 1, 1, is_read=True) for n in range(6)))
         given = {"state": TailState.WAITING, "counts": counts, "places": places, **changes}
         self.view = replace(self.view, spec=self.spec, window=window_of(records, first), **given)
         self._on_view(self.view)
@@ -118,4 +125,4 @@ def take_over(monkeypatch: pytest.MonkeyPatch) -> Tails:
     return tails
 
 
-EVIDENCE = Evidence("murmur2", 600, 97, partition=4)
+EVIDENCE = PartitionerEvidence("murmur2", 600, 97, partition=4)

@@ -11,23 +11,28 @@ from ktui.adapters import recordings
 from ktui.adapters.cluster.events import ControllerChanged
 from ktui.adapters.cluster.model import (
     NO_ZOOKEEPER,
-    AskedController,
     BrokerState,
     ClusterSnapshot,
     Controller,
-    Fault,
-    Sizes,
+    ControllerProbe,
+    DiskSizes,
+    ReadFailure,
 )
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.connectors.model import NOT_ASKED, Connector, ConnectorsView, Task
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
+from ktui.adapters.connectors.model import (
+    CONNECT_NOT_CONFIGURED,
+    Connector,
+    ConnectorsSnapshot,
+    ConnectorTask,
+)
+from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.rates.keys import CLUSTER
-from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
+from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
-from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineView
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineSnapshot
+from ktui.tui.actions.page_stack import Location, ScreenName
 from tests.adapters.timeline import scripted_cluster
 from tests.tui.builders import (
     NOW,
@@ -51,7 +56,7 @@ _TABLE: Final = scripted_cluster.topic("orders").table
 LONG: Final = "team-platform.payments-settlement.events." * 5
 MAIN: Final = tuple(
     map(
-        Place,
+        Location,
         (
             ScreenName.OVERVIEW,
             ScreenName.BROKERS,
@@ -72,11 +77,11 @@ class State:
     """What is known, how long ago it was heard, and the places to look at it from."""
 
     snapshot: ClusterSnapshot
-    places: tuple[Place, ...]
-    rates: RatesView = EMPTY_VIEW
-    groups: GroupsView = EMPTY_GROUPS
-    timeline: TimelineView = EMPTY_TIMELINE
-    connectors: ConnectorsView = NOT_ASKED
+    places: tuple[Location, ...]
+    rates: RatesSnapshot = EMPTY_RATES
+    groups: GroupsSnapshot = EMPTY_GROUPS
+    timeline: TimelineSnapshot = EMPTY_TIMELINE
+    connectors: ConnectorsSnapshot = CONNECT_NOT_CONFIGURED
     silent_s: float = 0.0
     is_paused: bool = False
     settings: Mapping[str, object] = field(default_factory=dict)
@@ -84,11 +89,11 @@ class State:
     sizes: Sequence[tuple[int, int]] = ((80, 24), (120, 40), (200, 60))
 
 
-def _at(*screens: ScreenName) -> tuple[Place, ...]:
-    return tuple(map(Place, screens))
+def _at(*screens: ScreenName) -> tuple[Location, ...]:
+    return tuple(map(Location, screens))
 
 
-def _without(*screens: ScreenName) -> tuple[Place, ...]:
+def _without(*screens: ScreenName) -> tuple[Location, ...]:
     screens = (*screens, ScreenName.TAIL)
     return tuple(place for place in MAIN if place.screen not in screens)
 
@@ -97,7 +102,7 @@ def _wave(top: float, count: int = 70) -> tuple[float, ...]:
     return tuple(top * (1 + at * at % 7) / 7 for at in range(count))
 
 
-def _moving(*names: str) -> RatesView:
+def _moving(*names: str) -> RatesSnapshot:
     """Topics in sight with waves of their own, brokers and the cluster with their sums."""
     samples = {name: _wave(8_100 / (1 + at)) for at, name in enumerate(names)}
     each = dict.fromkeys(samples, 150.0) | {CLUSTER: 140.0}
@@ -106,7 +111,7 @@ def _moving(*names: str) -> RatesView:
     )
 
 
-def _history(*steps: Callable[[scripted_cluster.ScriptedCluster], None]) -> TimelineView:
+def _history(*steps: Callable[[scripted_cluster.ScriptedCluster], None]) -> TimelineSnapshot:
     scripted = scripted_cluster.ScriptedCluster()
     scripted.now = NOW - 900
     scripted.load(scripted_cluster.topic("orders"), scripted_cluster.topic("payments"))
@@ -188,7 +193,7 @@ def healthy() -> State:
     )
     return State(
         small(),
-        (Place(ScreenName.TOPIC, "orders"), Place(ScreenName.BROKER, 1)),
+        (Location(ScreenName.TOPIC, "orders"), Location(ScreenName.BROKER, 1)),
         _moving("payments", "orders", "audit.log"),
         groups,
         _history(_topic_is_made, _broker_2_dies, _broker_2_returns),
@@ -223,7 +228,9 @@ def controller_moving() -> State:
 
 def no_quorum() -> State:
     """Of the controllers one is left; broker 2 had died before."""
-    busy = Fault("reassignments", "cluster", "10.0.0.11:9092: still busy with an earlier request", NOW - 33)
+    busy = ReadFailure(
+        "reassignments", "cluster", "10.0.0.11:9092: still busy with an earlier request", NOW - 33
+    )
     snapshot = replace(
         without_broker_2(small()),
         controller=None,
@@ -231,9 +238,9 @@ def no_quorum() -> State:
         controller_reason="no quorum leader",
         quorum=None,
         controllers=(
-            AskedController(101, "10.0.1.101:9093", False, NOW - 12, "connection refused", log_end=5_000),
-            AskedController(102, "10.0.1.102:9093", False, NOW - 36, "connection refused", log_end=4_981),
-            AskedController(103, "10.0.1.103:9093", True, epoch=9, log_end=5_000),
+            ControllerProbe(101, "10.0.1.101:9093", False, NOW - 12, "connection refused", log_end=5_000),
+            ControllerProbe(102, "10.0.1.102:9093", False, NOW - 36, "connection refused", log_end=4_981),
+            ControllerProbe(103, "10.0.1.103:9093", True, epoch=9, log_end=5_000),
         ),
         faults=(busy,),
     )
@@ -245,7 +252,7 @@ def no_quorum() -> State:
 
 def zookeeper_lost() -> State:
     faults = (
-        Fault(
+        ReadFailure(
             *NO_ZOOKEEPER,
             "ZooKeeper does not answer; its data is stale (10.0.0.21:2181: connect: connection refused)",
             NOW - 33,
@@ -269,7 +276,7 @@ def no_permission() -> State:
         "list of groups": "needs Describe on Cluster, or on each group",
         "reassignments": "needs Describe on Cluster",
     }
-    faults = tuple(Fault(what, "broker 1", reason, NOW - 300) for what, reason in needs.items())
+    faults = tuple(ReadFailure(what, "broker 1", reason, NOW - 300) for what, reason in needs.items())
     topics = (replace(each, settings=TopicSettings()) for each in small().topics)
     snapshot = kraft(topics, faults=faults, quorum=None, controller=None, controller_reason=needs["quorum"])
     return State(snapshot, _without(ScreenName.PARTITIONS, ScreenName.EVENTS))
@@ -289,14 +296,16 @@ def many_long_names() -> State:
     names = [f"{at:04d}.{LONG}"[:200] for at in range(1_000)]
     model, short = topic("model", 3), topic("short", (partition(at, (1, 2, 3), (1, 3)) for at in range(3)))
     topics = [replace(short if at % 100 == 7 else model, name=name) for at, name in enumerate(names)]
-    kept = Sizes(1, {name: 3 * 1024**3 * (at + 1) for at, name in enumerate(names)}, sizes({}).directories)
+    kept = DiskSizes(
+        1, {name: 3 * 1024**3 * (at + 1) for at, name in enumerate(names)}, sizes({}).directories
+    )
     lags = detail(LONG[:120], part(0, 10, 5_010, topic=names[0]))
     groups = replace(groups_of(listed(LONG[:120])), details={LONG[:120]: lags})
     snapshot = kraft(topics, sizes=kept, problem_since={(names[7], 0): NOW - 86_400})
     places = (
         *_without(ScreenName.BROKERS, ScreenName.EVENTS, ScreenName.QUORUM),
-        Place(ScreenName.TOPIC, names[7]),
-        Place(ScreenName.GROUP, LONG[:120]),
+        Location(ScreenName.TOPIC, names[7]),
+        Location(ScreenName.GROUP, LONG[:120]),
     )
     return State(snapshot, places, _moving(*names[:3]), groups)
 
@@ -329,8 +338,8 @@ def connectors() -> State:
         "a.b.ConnectException: Tolerance exceeded\n\tat a.b.C\nCaused by: a.b.SinkException: no bucket orders"
     )
     tasks = (
-        Task(0, "RUNNING", "10.0.0.7:8083", since=NOW - 3_600),
-        Task(1, "FAILED", "10.0.0.8:8083", trace, NOW - 180),
+        ConnectorTask(0, "RUNNING", "10.0.0.7:8083", since=NOW - 3_600),
+        ConnectorTask(1, "FAILED", "10.0.0.8:8083", trace, NOW - 180),
     )
     known = (
         Connector("orders-to-s3", "sink", "RUNNING", "10.0.0.7:8083", tasks, "S3Sink", ("orders",),
@@ -345,9 +354,11 @@ def connectors() -> State:
     }
     listings = [listed(str(group), protocol="consumer") for group in late]
     places = (
-        Place(ScreenName.OVERVIEW), Place(ScreenName.CONNECTORS), Place(ScreenName.CONNECTOR, "orders-to-s3"),
+        Location(ScreenName.OVERVIEW), Location(ScreenName.CONNECTORS), Location(ScreenName.CONNECTOR, "orders-to-s3"),
     )  # fmt: skip
-    return State(small(), places, groups=groups_of(*listings, details=late), connectors=ConnectorsView(known))
+    return State(
+        small(), places, groups=groups_of(*listings, details=late), connectors=ConnectorsSnapshot(known)
+    )
 
 
 ALL: Final[Iterable[Callable[[], State]]] = (

@@ -11,12 +11,12 @@ from pathlib import Path
 import pytest
 
 from ktui.tui.actions.commands import BY_NAME, BY_WORD, COMMANDS, Command
-from ktui.tui.actions.kind import Kind
-from ktui.tui.actions.kinds import KINDS, meant
+from ktui.tui.actions.kind import ResourceType
+from ktui.tui.actions.kinds import KINDS, resolve_command
 from ktui.tui.kinds import FILES
-from ktui.tui.kinds.acls import RuleHere
-from ktui.tui.kinds.connectors import ConnectorHere
-from ktui.tui.kinds.groups import GroupHere
+from ktui.tui.kinds.acls import SelectedAcl
+from ktui.tui.kinds.connectors import SelectedConnector
+from ktui.tui.kinds.groups import SelectedGroup
 from ktui.tui.screen_names import ScreenName
 
 TUI = Path(__file__).resolve().parents[2] / "tui"
@@ -61,7 +61,7 @@ def named_in_centre() -> dict[str, set[str]]:
 
 
 @pytest.mark.parametrize(("file", "kind"), list(zip(FILES, KINDS, strict=True)), ids=FILES)
-def test_the_centre_knows_no_screen_and_no_command_of_a_kind(file: str, kind: Kind) -> None:
+def test_the_centre_knows_no_screen_and_no_command_of_a_kind(file: str, kind: ResourceType) -> None:
     own = {f"kinds.{file}", *(each.name for each in (*kind.screens, *kind.commands))}
     own |= {
         f".{command.name.replace('-', '_')}"
@@ -81,22 +81,22 @@ def test_every_name_of_a_screen_has_its_screen() -> None:
 
 def test_a_general_key_does_what_the_kind_under_the_cursor_says() -> None:
     delete, edit = BY_NAME["delete"], BY_NAME["edit-config"]
-    assert meant(delete, None) is delete
-    assert meant(delete, GroupHere("billing")).name == "delete-group"
-    assert meant(delete, ConnectorHere("sink")).name == "delete-connector"
-    assert meant(edit, ConnectorHere("sink")).name == "edit-connector"
-    assert meant(edit, GroupHere("billing")) is edit
-    assert meant(delete, None, "group").name == "delete-group", "in a list without any"
+    assert resolve_command(delete, None) is delete
+    assert resolve_command(delete, SelectedGroup("billing")).name == "delete-group"
+    assert resolve_command(delete, SelectedConnector("sink")).name == "delete-connector"
+    assert resolve_command(edit, SelectedConnector("sink")).name == "edit-connector"
+    assert resolve_command(edit, SelectedGroup("billing")) is edit
+    assert resolve_command(delete, None, "group").name == "delete-group", "in a list without any"
 
 
 def test_a_word_that_says_what_it_makes_is_no_general_one() -> None:
     assert BY_WORD["grant"].name == "make-rule"
-    assert meant(BY_NAME["add-rule"], None).operation == BY_WORD["grant"].operation
+    assert resolve_command(BY_NAME["add-rule"], None).operation == BY_WORD["grant"].operation
 
 
 def test_every_kind_has_a_name_of_its_own() -> None:
     assert len({kind.name for kind in KINDS}) == len(KINDS)
-    assert {GroupHere.kind, ConnectorHere.kind, RuleHere.kind} <= {kind.name for kind in KINDS}
+    assert {SelectedGroup.kind, SelectedConnector.kind, SelectedAcl.kind} <= {kind.name for kind in KINDS}
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ from typing import Final
 import pytest
 from textual.strip import Strip
 
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.page_stack import Location
 from tests.tui.builders import NOW
 from tests.tui.frames import Looks, frame
 from tests.tui.harness import Console, console
@@ -68,7 +68,7 @@ async def tell(shown: Console, state: State) -> None:
     shown.app.tick()
 
 
-async def look_at(shown: Console, place: Place) -> list[Strip]:
+async def look_at(shown: Console, place: Location) -> list[Strip]:
     shown.app.page_stack.start(place)
     await shown.app.show_place(place)
     strips: list[Strip] = []

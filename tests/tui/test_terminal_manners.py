@@ -19,19 +19,19 @@ def on_a_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.usefixtures("on_a_terminal")
 def test_a_terminal_is_taken_unless_it_is_dumb() -> None:
-    assert terminal.refusal({"TERM": "xterm-256color"}) is None
-    assert "TERM is dumb" in (terminal.refusal({"TERM": "dumb"}) or "")
+    assert terminal.unsupported_terminal_reason({"TERM": "xterm-256color"}) is None
+    assert "TERM is dumb" in (terminal.unsupported_terminal_reason({"TERM": "dumb"}) or "")
 
 
 @pytest.mark.parametrize("missing", [0, 2])
 def test_pipes_are_refused(monkeypatch: pytest.MonkeyPatch, missing: int) -> None:
     monkeypatch.setattr(terminal.os, "isatty", lambda descriptor: descriptor != missing)
-    assert "requires a terminal" in (terminal.refusal({"TERM": "xterm"}) or "")
+    assert "requires a terminal" in (terminal.unsupported_terminal_reason({"TERM": "xterm"}) or "")
 
 
 def test_standard_output_does_not_matter(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(terminal.os, "isatty", lambda descriptor: descriptor != 1)
-    assert terminal.refusal({"TERM": "xterm"}) is None
+    assert terminal.unsupported_terminal_reason({"TERM": "xterm"}) is None
 
 
 @pytest.mark.parametrize(

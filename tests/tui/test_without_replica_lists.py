@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.live.problems import ProblemDetector
 from ktui.tui.cells.partition_cells import isr_cell
-from ktui.tui.cli.cluster.status_json import counts
-from ktui.tui.problems.calm import calm_sentence
-from ktui.tui.text.words import health_run
+from ktui.tui.cli.cluster.status_json import partition_counts
+from ktui.tui.problems.calm import no_problems_message
+from ktui.tui.text.words import topic_health_text
 from tests.tui.builders import NOW, kraft, partition, topic
 
 
@@ -20,15 +20,15 @@ def test_leaders_are_counted_by_the_leader_field() -> None:
 
 
 def test_the_partitions_are_not_called_in_sync() -> None:
-    assert "in sync" not in calm_sentence(snapshot())
-    assert health_run(snapshot().topics.health).text == "ISR unknown"
+    assert "in sync" not in no_problems_message(snapshot())
+    assert topic_health_text(snapshot().topics.health).text == "ISR unknown"
     assert isr_cell(partition(0, (), leader=1)).text == "?"
 
 
 def test_replication_is_listed_as_unknown() -> None:
-    assert "replicas" in ProblemWatch().check(snapshot(), now=NOW).not_known
+    assert "replicas" in ProblemDetector().check(snapshot(), now=NOW).not_known
 
 
 def test_counts_that_need_replica_lists_are_unknown() -> None:
-    unknown = {name for name, count in counts(snapshot()).items() if count is None}
+    unknown = {name for name, count in partition_counts(snapshot()).items() if count is None}
     assert unknown == {"under_min_isr", "at_min_isr", "under_replicated", "not_preferred_leader"}

@@ -14,12 +14,12 @@ from pathlib import Path
 from textual.app import ComposeResult
 from textual.widgets import Static
 
-from ktui.widgets.output.newest_frames import NewestFrames
+from ktui.widgets.output.newest_frames import FlowControlledApp
 
 LAST = 200
 
 
-class CountingApp(NewestFrames[None]):
+class CountingApp(FlowControlledApp[None]):
     number = 0
 
     def compose(self) -> ComposeResult:

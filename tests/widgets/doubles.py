@@ -11,7 +11,7 @@ from textual.widget import Widget
 
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import SELECTED_MARK, Align, ColumnSpec, Run
+from ktui.widgets.text.cells import SELECTED_MARK, Align, ColumnSpec, TextRun
 
 COLUMNS = (
     ColumnSpec("name", "NAME", 20, grow=True),
@@ -36,7 +36,7 @@ class Names:
     def row(self, index: int) -> Row:
         self.row_calls += 1
         name = self._names[index]
-        return Row(name, (Run(name), Run(str(self._values.get(name, 0)))))
+        return Row(name, (TextRun(name), TextRun(str(self._values.get(name, 0)))))
 
     def index_of(self, key: Hashable) -> int | None:
         return self._index.get(str(key))
@@ -52,7 +52,7 @@ class Numbers:
 
     def row(self, index: int) -> Row:
         self.row_calls += 1
-        return Row(index, (Run(f"topic-{index}"), Run(str(self.changed.get(index, 0)))))
+        return Row(index, (TextRun(f"topic-{index}"), TextRun(str(self.changed.get(index, 0)))))
 
     def index_of(self, key: Hashable) -> int | None:
         return key if isinstance(key, int) and key < self.count else None

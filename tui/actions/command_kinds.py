@@ -12,11 +12,11 @@ from ktui.frozen import frozen
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.tui.actions.page_stack import Place
-    from ktui.tui.actions.selected import Selection, Shown
+    from ktui.tui.actions.page_stack import Location
+    from ktui.tui.actions.selected import Selection, SelectionSource
 
 
-class NotUnderstood(Exception):
+class CommandError(Exception):
     """Raised when a console command is invalid or cannot run. The message is shown to the user."""
 
 
@@ -33,7 +33,7 @@ class HelpGroup(StrEnum):
 
 def _reject_argument(text: str) -> Selection:
     """Raise CommandError because the command takes no argument."""
-    raise NotUnderstood(f"This command does not accept the argument {text!r}.")
+    raise CommandError(f"This command does not accept the argument {text!r}.")
 
 
 @method_aliases(is_asked_for="is_required")
@@ -59,13 +59,13 @@ class Argument:
         return bool(self.value) and not self.value.startswith("[")
 
 
-NOTHING: Final = Argument()
+NO_ARGUMENT: Final = Argument()
 FILTER: Final = Argument("[filter]")
-MOMENT: Final = Argument("TIME", "a time: 14:02:11, -5m, +30s, 50%, start, end or a date")
+TIME_ARGUMENT: Final = Argument("TIME", "a time: 14:02:11, -5m, +30s, 50%, start, end or a date")
 
 
 @frozen
-class Where:
+class CommandLocation:
     """The screen that offers a command, used to guide users who request it on another screen."""
 
     screen: str
@@ -92,14 +92,14 @@ class Command:
     """The names of the command on the command line. The first is shown and completed, and `[keys]` accepts it too."""
     keywords: str = ""
     """The synonyms that find the command in the palette and on the command line, separated by a comma and a space."""
-    where: Where | None = None
+    where: CommandLocation | None = None
     skips_plan: bool = False
     """Whether the command changes the cluster immediately, without a plan. No synonym ever selects such a command."""
     lifts_safeguard: bool = False
     """Whether the command turns off a protection without confirmation. Only its full name selects such a command."""
     needs_selection: bool = False
     """Whether typing this change command, like pressing its key, works only where the view offers it."""
-    argument: Argument = NOTHING
+    argument: Argument = NO_ARGUMENT
     operation: str = ""
     """The name of the cluster operation in `adapters.changes.registry`, if the command makes a change."""
     opens: str = ""
@@ -110,7 +110,7 @@ class Command:
     """The generic command whose key runs this command when a resource of this type is selected."""
     makes_new: bool = False
     """Whether the form asks for every field and ignores the selection."""
-    leads: Callable[[Shown], Place | None] | None = None
+    leads: Callable[[SelectionSource], Location | None] | None = None
     """The function that returns the location to navigate to from the current view, or None if there is no target."""
     starts_over: bool = False
     """Whether navigating clears the back stack, as opening a numbered screen does."""

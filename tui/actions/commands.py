@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui.tui.actions.command_kinds import MOMENT, Argument, Command, HelpGroup, Where
+from ktui.tui.actions.command_kinds import TIME_ARGUMENT, Argument, Command, CommandLocation, HelpGroup
 from ktui.tui.actions.kinds import KINDS
 from ktui.tui.actions.screens import SCREEN_COMMANDS
 
@@ -21,8 +21,8 @@ __all__ = (
     "key_text",
 )
 
-_ANY_LIST: Final = Where("topics")
-_ANY_ROW: Final = Where("topics", "Select a row")
+_ANY_LIST: Final = CommandLocation("topics")
+_ANY_ROW: Final = CommandLocation("topics", "Select a row")
 
 COMMANDS: Final = (
     *SCREEN_COMMANDS,
@@ -34,7 +34,7 @@ COMMANDS: Final = (
     Command("history", "h", "history", "show topic, broker or group history", HelpGroup.MOVING,
             words=("history",), is_local=True, where=_ANY_ROW),
     Command("next-tab", "tab", "next tab", "switch tabs, or between messages and bytes", HelpGroup.MOVING,
-            words=("next-tab",), is_local=True, comes_first=True, where=Where("topics", "Open a topic")),
+            words=("next-tab",), is_local=True, comes_first=True, where=CommandLocation("topics", "Open a topic")),
     Command("back", "escape", "back", "clear the filter, or go back", HelpGroup.MOVING, shown="esc", words=("back",)),
     Command("filter", "slash", "filter", "filter by name: text, !exclude or ~regex", HelpGroup.SHOWING, shown="/",
             words=("filter",), argument=Argument("[text]"), is_local=True, where=_ANY_LIST,
@@ -47,7 +47,7 @@ COMMANDS: Final = (
             words=("only-problems",), is_local=True, where=_ANY_LIST, keywords="hide healthy"),
     Command("put-off", "x", "snooze", "snooze a problem until it resolves, or for a time such as 2h",
             HelpGroup.SHOWING, words=("snooze", "not-now"), argument=Argument("[duration]"), is_local=True,
-            in_replay=False, where=Where("problems", "Select a problem"),
+            in_replay=False, where=CommandLocation("problems", "Select a problem"),
             keywords="mute, silence, silence alert, acknowledge, ack, dismiss, ignore, suppress"),
     Command("scale", "equals_sign", "sparkline scale", "toggle a shared scale for all sparklines", HelpGroup.SHOWING,
             shown="=", words=("scale",)),
@@ -78,7 +78,7 @@ COMMANDS: Final = (
     Command("ten-on", "right", "forward 10 s", "go forward ten seconds", HelpGroup.REPLAY, shown="→",
             words=("skip-forward",), in_replay=True),
     Command("seek", "", "seek", "go to 14:02:11, -5m, +30s, 50%, start, end or a date", HelpGroup.REPLAY,
-            words=("seek",), argument=MOMENT, in_replay=True, keywords="jump to time"),
+            words=("seek",), argument=TIME_ARGUMENT, in_replay=True, keywords="jump to time"),
     Command("mark", "space", "mark", "mark the row; changes apply to marked rows", HelpGroup.SHOWING, words=("mark",),
             is_local=True, where=_ANY_ROW, keywords="select, multi-select, bulk"),
     Command("unmark", "u", "unmark", "unmark all rows", HelpGroup.SHOWING, words=("unmark",), is_local=True,

@@ -9,21 +9,21 @@ from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.actions.command_kinds import Command
 from ktui.tui.actions.screen import Screen
-from ktui.tui.actions.selected import Thing
+from ktui.tui.actions.selected import Resource
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.adapters.live.picture import ClusterPicture
-    from ktui.tui.actions.rights import Seen
+    from ktui.adapters.live.picture import ClusterState
+    from ktui.tui.actions.rights import DataAccess
 
 
-def _no_read_access() -> tuple[Seen, ...]:
+def _no_read_access() -> tuple[DataAccess, ...]:
     return ()
 
 
 @method_aliases(stand_in="specialized_command")
 @frozen
-class Kind:
+class ResourceType:
     """A type of resource, such as topic or group, with its screens and commands.
 
     This holds only what the whole console needs. Views and dialogs are loaded on first use.
@@ -33,11 +33,11 @@ class Kind:
     """The singular name used in messages, such as `group`."""
     screens: tuple[Screen, ...] = ()
     commands: tuple[Command, ...] = ()
-    seen: Callable[[], tuple[Seen, ...]] = _no_read_access
+    seen: Callable[[], tuple[DataAccess, ...]] = _no_read_access
     """The function that lists the data shown for this type and the permissions required to read it."""
     page: str = ""
     """The name of the detail screen for a single resource."""
-    at: Callable[[str, ClusterPicture], Thing | None] | None = None
+    at: Callable[[str, ClusterState], Resource | None] | None = None
     """The function that returns the resource on the detail screen, given the subject of the location."""
     for_name: Callable[[ClusterSnapshot, str, str], str | None] | None = None
     """The function that picks a command for an unknown word after `:`, given the word and the remaining text."""

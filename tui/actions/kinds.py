@@ -10,34 +10,34 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Final
 
 from ktui.tui.actions.command_kinds import Command
-from ktui.tui.actions.kind import Kind
-from ktui.tui.actions.page_stack import Place
-from ktui.tui.actions.selected import Thing
+from ktui.tui.actions.kind import ResourceType
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.selected import Resource
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.picture import ClusterPicture
+    from ktui.adapters.live.picture import ClusterState
 
 FILES: Final[tuple[str, ...]] = import_module("ktui.tui.kinds").FILES
-KINDS: Final[tuple[Kind, ...]] = tuple(import_module(f"ktui.tui.kinds.{name}").KIND for name in FILES)
+KINDS: Final[tuple[ResourceType, ...]] = tuple(import_module(f"ktui.tui.kinds.{name}").KIND for name in FILES)
 _BY_NAME: Final = {kind.name: kind for kind in KINDS}
 
 
-def kind_of(thing: Thing | None) -> Kind | None:
+def resource_type_of(thing: Resource | None) -> ResourceType | None:
     """Return the type of a resource, or None if there is no resource."""
     return None if thing is None else _BY_NAME[thing.kind]
 
 
-def meant(command: Command, thing: Thing | None, listed: str = "") -> Command:
+def resolve_command(command: Command, thing: Resource | None, listed: str = "") -> Command:
     """Return the version of a generic command for the selected resource, or the command itself if there is none.
 
     For example, `delete` resolves to `delete-group` on a group. `listed` names the resource type to use when a
     list is empty.
     """
-    kind = kind_of(thing) or _BY_NAME.get(listed)
+    kind = resource_type_of(thing) or _BY_NAME.get(listed)
     return command if kind is None else kind.specialized_command(command.name) or command
 
 
-def thing_at(place: Place | None, picture: ClusterPicture) -> Thing | None:
+def resource_at(place: Location | None, picture: ClusterState) -> Resource | None:
     """Return the resource that a location shows, or None if the location is not a resource's detail screen."""
     for kind in KINDS:
         if (
@@ -50,9 +50,9 @@ def thing_at(place: Place | None, picture: ClusterPicture) -> Thing | None:
     return None
 
 
-def helps_at(thing: Thing | None) -> frozenset[str]:
+def troubleshooting_commands(thing: Resource | None) -> frozenset[str]:
     """Return the names of the commands to suggest when this resource has a problem."""
-    kind = kind_of(thing)
+    kind = resource_type_of(thing)
     return (
         frozenset() if kind is None else frozenset(command.name for command in kind.commands if command.helps)
     )

@@ -6,11 +6,11 @@ from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.screen_names import ScreenName
 
-__all__ = ("PageStack", "Place", "ScreenName")
+__all__ = ("Location", "PageStack", "ScreenName")
 
 
 @frozen
-class Place:
+class Location:
     """A location in the console: a screen and, optionally, its subject, such as a topic name or broker ID."""
 
     screen: str
@@ -26,16 +26,16 @@ class Place:
 class PageStack:
     """The navigation history of the console. Opening a numbered screen starts a new history."""
 
-    def __init__(self, first: Place) -> None:
+    def __init__(self, first: Location) -> None:
         self._locations = [first]
 
     @property
-    def here(self) -> Place:
+    def here(self) -> Location:
         """Return the current location."""
         return self._locations[-1]
 
     @property
-    def places(self) -> tuple[Place, ...]:
+    def places(self) -> tuple[Location, ...]:
         """Return the visited locations, oldest first."""
         return tuple(self._locations)
 
@@ -44,22 +44,22 @@ class PageStack:
         """Return whether there is a previous location."""
         return len(self._locations) > 1
 
-    def start(self, place: Place) -> None:
+    def start(self, place: Location) -> None:
         """Clear the history and make `place` the only location."""
         self._locations = [place]
 
-    def go(self, place: Place) -> None:
+    def go(self, place: Location) -> None:
         """Push a location, unless it is already the current one."""
         if place != self.here:
             self._locations.append(place)
 
-    def back(self) -> Place:
+    def back(self) -> Location:
         """Pop the current location, unless it is the only one, and return the new current location."""
         if self.can_go_back:
             self._locations.pop()
         return self.here
 
-    def forget(self, place: Place) -> None:
+    def forget(self, place: Location) -> None:
         """Remove a location that no longer exists from the history. The first entry is always kept."""
         self._locations[1:] = [
             visited

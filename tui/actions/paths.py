@@ -6,7 +6,7 @@ from typing import Final
 from urllib.parse import quote, unquote
 
 from ktui.tui.actions.kinds import KINDS
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import BY_NAME, SCREENS
 
 VARIABLE: Final = "KTUI_PAGE_PATH"
@@ -15,21 +15,21 @@ _DETAIL_SCREENS: Final = {BY_NAME[kind.page].under: kind.page for kind in KINDS 
 """The detail screen for each list screen, by the name of the list."""
 
 
-def place_at(path: str) -> Place | None:
+def parse_location(path: str) -> Location | None:
     """Return the location for a URL path, or None if the screen is unknown or its argument is missing or invalid."""
     word, _, name = path.strip("/").partition("/")
     screen = BY_NAME.get(_DETAIL_SCREENS.get(word, word) if name else word or SCREENS[0].name)
     if screen is None or not screen.help:
         return None
     if not name:
-        return None if screen.argument.is_required else Place(screen.name)
+        return None if screen.argument.is_required else Location(screen.name)
     try:
         return None if screen.takes_no_subject else screen.location_for(unquote(name))
     except ValueError:
         return None
 
 
-def path_of(place: Place) -> str:
+def location_path(place: Location) -> str:
     """Return the URL path of a location.
 
     If no path leads to exactly this location, return the path of its screen or of the parent list.
@@ -37,6 +37,6 @@ def path_of(place: Place) -> str:
     screen = BY_NAME[place.screen]
     word = screen.under if screen.name in _DETAIL_SCREENS.values() else screen.name
     exact = f"/{word}/{quote(str(place.subject), safe='')}"
-    if place.subject is not None and place_at(exact) == Place(place.screen, place.subject):
+    if place.subject is not None and parse_location(exact) == Location(place.screen, place.subject):
         return exact
-    return f"/{screen.name if place_at(screen.name) else screen.under}"
+    return f"/{screen.name if parse_location(screen.name) else screen.under}"

@@ -19,38 +19,49 @@ from ktui.tui.actions.rights import (
     DESCRIBE_GROUP,
     DESCRIBE_TOPIC,
     READ_TOPIC,
-    NeededRight,
-    Seen,
+    DataAccess,
+    RequiredPermission,
 )
 from ktui.tui.actions.screens import BY_NAME, SCREENS
 
 __all__ = (
-    "CONFIGS_OF_CLUSTER", "CONFIGS_OF_TOPIC", "DESCRIBE_CLUSTER", "DESCRIBE_GROUP", "DESCRIBE_TOPIC", "ENOUGH_TO_SEE",
-    "READ_TOPIC", "SEEING", "NeededRight", "Seen", "changing", "document", "screens_of",
+    "CONFIGS_OF_CLUSTER",
+    "CONFIGS_OF_TOPIC",
+    "DESCRIBE_CLUSTER",
+    "DESCRIBE_GROUP",
+    "DESCRIBE_TOPIC",
+    "MONITORING_PERMISSIONS",
+    "READ_ACCESS",
+    "READ_TOPIC",
+    "DataAccess",
+    "RequiredPermission",
+    "documented_changes",
+    "permissions_markdown",
+    "screens_showing",
 )  # fmt: skip
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.change import DocumentedChange
 
 
-SEEING: Final = tuple(seen for kind in KINDS for seen in kind.seen())
+READ_ACCESS: Final = tuple(seen for kind in KINDS for seen in kind.seen())
 """The read-only data that ktui shows, with the permissions that each item requires."""
 
 
-def screens_of(seen: Seen) -> tuple[str, ...]:
+def screens_showing(seen: DataAccess) -> tuple[str, ...]:
     """Return the names of the screens that show this data and can be opened by a command."""
     return tuple(screen.name for screen in SCREENS if screen.help and seen.name in screen.needs)
 
 
 @cache
-def changing() -> tuple[DocumentedChange, ...]:
+def documented_changes() -> tuple[DocumentedChange, ...]:
     """Return the documented uses of every cluster operation, with their required permissions."""
     from ktui.adapters.changes.registry import OPERATIONS
 
     return tuple(use for operation in OPERATIONS for use in operation.uses)
 
 
-ENOUGH_TO_SEE: Final = (
+MONITORING_PERMISSIONS: Final = (
     DESCRIBE_TOPIC,
     CONFIGS_OF_TOPIC,
     DESCRIBE_GROUP,
@@ -62,7 +73,7 @@ making changes.
 """
 
 
-def document() -> str:
+def permissions_markdown() -> str:
     """Return the Markdown source of the "Required ACLs" documentation page."""
     return "\n".join(_markdown_lines()) + "\n"
 
@@ -78,8 +89,8 @@ def _markdown_lines() -> Iterator[str]:
     yield ""
     yield "| Data | Permission | Screens | Commands | Without the permission |"
     yield "|---|---|---|---|---|"
-    for access in SEEING:
-        words = tuple(BY_NAME[name].command.words[0] for name in screens_of(access))
+    for access in READ_ACCESS:
+        words = tuple(BY_NAME[name].command.words[0] for name in screens_showing(access))
         usages = (_format_code_list(words, ":"), _format_code_list(access.shell, "ktui "))
         yield f"| {access.what} | {access.permissions_text or 'none'} | {usages[0]} | {usages[1]} | {access.without} |"
     yield ""
@@ -98,7 +109,7 @@ def _markdown_lines() -> Iterator[str]:
     )
     for kind, name in resources:
         operations = " ".join(
-            f"--operation {grant.operation.value}" for grant in ENOUGH_TO_SEE if grant.kind is kind
+            f"--operation {grant.operation.value}" for grant in MONITORING_PERMISSIONS if grant.kind is kind
         )
         yield f"    ktui acl create -b broker1:9092 --allow-principal User:watch {operations} {name}"
     yield ""
@@ -106,7 +117,7 @@ def _markdown_lines() -> Iterator[str]:
     yield ""
     yield "| Change | Permission | Commands |"
     yield "|---|---|---|"
-    for change in changing():
+    for change in documented_changes():
         permissions = " and ".join(grant.text for grant in change.rights) or "none"
         yield f"| {change.what} | {permissions} | {_format_code_list(change.commands, 'ktui ')} |"
     yield ""

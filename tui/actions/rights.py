@@ -11,7 +11,7 @@ from ktui.frozen import frozen
 
 
 @frozen
-class NeededRight:
+class RequiredPermission:
     """A required ACL operation on one Kafka resource type."""
 
     operation: AclOperation
@@ -25,7 +25,7 @@ class NeededRight:
 
 @method_aliases(rights="permissions_text")
 @frozen
-class Seen:
+class DataAccess:
     """A piece of data or a feature that ktui offers, with the permissions that it requires.
 
     `what` describes the data, `shell` lists the CLI commands that show it, and `without` describes the behavior
@@ -33,12 +33,12 @@ class Seen:
     """
 
     what: str
-    needs: tuple[NeededRight, ...]
+    needs: tuple[RequiredPermission, ...]
     name: str = ""
     """The identifier that screens list in `Screen.needs`."""
     shell: tuple[str, ...] = ()
     without: str = ""
-    instead: NeededRight | None = None
+    instead: RequiredPermission | None = None
     """A single permission that is sufficient in place of all the others."""
 
     @property
@@ -49,11 +49,11 @@ class Seen:
 
 
 _TOPIC, _GROUP, _CLUSTER = ResourceKind.TOPIC, ResourceKind.GROUP, ResourceKind.CLUSTER
-DESCRIBE_TOPIC: Final = NeededRight(AclOperation.DESCRIBE, _TOPIC)
-DESCRIBE_GROUP: Final = NeededRight(AclOperation.DESCRIBE, _GROUP)
-DESCRIBE_CLUSTER: Final = NeededRight(AclOperation.DESCRIBE, _CLUSTER)
-CONFIGS_OF_TOPIC: Final = NeededRight(AclOperation.DESCRIBE_CONFIGS, _TOPIC)
-CONFIGS_OF_CLUSTER: Final = NeededRight(AclOperation.DESCRIBE_CONFIGS, _CLUSTER)
-READ_TOPIC: Final = NeededRight(AclOperation.READ, _TOPIC)
-THE_SCREEN_SAYS_IT: Final = "the screen names the missing permission"
-FOLLOW_LOG: Final = NeededRight(AclOperation.CLUSTER_ACTION, _CLUSTER)
+DESCRIBE_TOPIC: Final = RequiredPermission(AclOperation.DESCRIBE, _TOPIC)
+DESCRIBE_GROUP: Final = RequiredPermission(AclOperation.DESCRIBE, _GROUP)
+DESCRIBE_CLUSTER: Final = RequiredPermission(AclOperation.DESCRIBE, _CLUSTER)
+CONFIGS_OF_TOPIC: Final = RequiredPermission(AclOperation.DESCRIBE_CONFIGS, _TOPIC)
+CONFIGS_OF_CLUSTER: Final = RequiredPermission(AclOperation.DESCRIBE_CONFIGS, _CLUSTER)
+READ_TOPIC: Final = RequiredPermission(AclOperation.READ, _TOPIC)
+SCREEN_NAMES_PERMISSION: Final = "the screen names the missing permission"
+FOLLOW_LOG: Final = RequiredPermission(AclOperation.CLUSTER_ACTION, _CLUSTER)

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, NamedTuple
 
-from ktui.adapters.problems.model import Kind as ProblemKind
+from ktui.adapters.problems.model import ProblemKind
 from ktui.aliases import method_aliases
-from ktui.tui.actions.command_kinds import FILTER, NOTHING, Argument, Command, HelpGroup
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.command_kinds import FILTER, NO_ARGUMENT, Argument, Command, HelpGroup
+from ktui.tui.actions.page_stack import Location
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.picture import ClusterPicture
-    from ktui.tui.actions.selected import Shown
+    from ktui.adapters.live.picture import ClusterState
+    from ktui.tui.actions.selected import SelectionSource
 
 
-def _always_true(picture: ClusterPicture) -> bool:
+def _always_true(picture: ClusterState) -> bool:
     """Return True for any cluster state. This is the default for a screen's predicates."""
     del picture
     return True
@@ -42,7 +42,7 @@ class Screen(NamedTuple):
     short: str = ""
     """The breadcrumb label, if it differs from the name."""
     words: tuple[str, ...] = ()
-    argument: Argument = NOTHING
+    argument: Argument = NO_ARGUMENT
     in_replay: bool | None = None
     choice: str = ""
     """The picker view to show until a subject is chosen."""
@@ -50,15 +50,15 @@ class Screen(NamedTuple):
     """The numbered screen whose tab this screen belongs to."""
     problems: tuple[ProblemKind, ...] = ()
     """The kinds of problem that the tab counts."""
-    is_useful: Callable[[ClusterPicture], bool] = _always_true
+    is_useful: Callable[[ClusterState], bool] = _always_true
     """The predicate for whether the cluster has data for this screen. The tab is hidden if not."""
-    is_recorded: Callable[[ClusterPicture], bool] = _always_true
+    is_recorded: Callable[[ClusterState], bool] = _always_true
     """The predicate for whether a replayed cluster state has data for this screen."""
-    leads: Callable[[Shown], Place | None] | None = None
+    leads: Callable[[SelectionSource], Location | None] | None = None
     """The function that returns the location to open from the current view, if that depends on the selection."""
-    named: Callable[[str], Place] | None = None
+    named: Callable[[str], Location] | None = None
     """The parser that turns the command's argument into a location, if the argument is more than a name."""
-    pins: Callable[[Place], Iterable[str]] | None = None
+    pins: Callable[[Location], Iterable[str]] | None = None
     """The function that returns the topics whose rate history is retained while the location is in the back stack."""
     begins_anew: bool = False
     """Whether reopening the screen sends the `begin` command to its view, which discards earlier input."""
@@ -71,14 +71,14 @@ class Screen(NamedTuple):
         """Return the name that users see."""
         return self.tab[0] or self.title or self.name
 
-    def location_for(self, text: str) -> Place:
+    def location_for(self, text: str) -> Location:
         """Return the location that the screen's command opens for this argument."""
-        return Place(self.name, self.argument.read(text)) if self.named is None else self.named(text)
+        return Location(self.name, self.argument.read(text)) if self.named is None else self.named(text)
 
     @property
     def takes_no_subject(self) -> bool:
         """Return whether the screen takes no topic, group or broker as its argument."""
-        return self.argument.value in (NOTHING.value, FILTER.value)
+        return self.argument.value in (NO_ARGUMENT.value, FILTER.value)
 
     @property
     def command(self) -> Command:

@@ -38,7 +38,7 @@ class Match(IntEnum):
     NAME = 7
 
 
-class Found(NamedTuple):
+class CommandMatch(NamedTuple):
     """A search result: a command and the quality of its match."""
 
     command: Command
@@ -56,12 +56,14 @@ class _Index(NamedTuple):
     """The words of the names, the keywords and the description."""
 
 
-def search(query: str, preferred: Collection[str] = ()) -> list[Found]:
+def search(query: str, preferred: Collection[str] = ()) -> list[CommandMatch]:
     """Return the matching commands, best first. Among equal matches, the `preferred` command names come first."""
     terms = _normalize(query)
     if not terms:
         return []
-    found = [Found(command, match) for command in COMMANDS if (match := _match_quality(command, terms))]
+    found = [
+        CommandMatch(command, match) for command in COMMANDS if (match := _match_quality(command, terms))
+    ]
     return sorted(
         found,
         key=lambda result: (
@@ -75,7 +77,7 @@ def search(query: str, preferred: Collection[str] = ()) -> list[Found]:
     )
 
 
-def by_synonym(text: str) -> Command | None:
+def find_by_synonym(text: str) -> Command | None:
     """Return the command with exactly this title or keyword, or None.
 
     A change that skips the plan is never returned.

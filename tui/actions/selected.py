@@ -10,11 +10,11 @@ from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.picture import ClusterPicture
-    from ktui.tui.actions.page_stack import Place
+    from ktui.adapters.live.picture import ClusterState
+    from ktui.tui.actions.page_stack import Location
 
 
-class Thing:
+class Resource:
     """The base class for a resource that commands can act on, such as the group under the cursor."""
 
     __slots__ = ()
@@ -37,7 +37,7 @@ class Thing:
         return {}
 
 
-AnyThing = TypeVar("AnyThing", bound=Thing)
+ResourceT = TypeVar("ResourceT", bound=Resource)
 
 
 @method_aliases(one="resource_as")
@@ -52,7 +52,7 @@ class Selection:
     partitions: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
     setting: str | None = None
     """The config key under the cursor."""
-    thing: Thing | None = None
+    thing: Resource | None = None
     """The selected broker, group or other resource that has its own type."""
     listed: str = ""
     """The resource type that the view lists, set even if the list is empty."""
@@ -63,7 +63,7 @@ class Selection:
         """Return the first selected topic, or None."""
         return self.topics[0] if self.topics else None
 
-    def resource_as(self, kind: type[AnyThing]) -> AnyThing | None:
+    def resource_as(self, kind: type[ResourceT]) -> ResourceT | None:
         """Return the selected resource if it is an instance of `kind`, or None otherwise."""
         return self.thing if isinstance(self.thing, kind) else None
 
@@ -80,11 +80,11 @@ class Selection:
     picture="cluster_state",
     topic_here="current_topic",
 )
-class Shown(Protocol):
+class SelectionSource(Protocol):
     """The interface through which commands query a view for its selection and cluster state."""
 
     @property
-    def cluster_state(self) -> ClusterPicture:
+    def cluster_state(self) -> ClusterState:
         """Return the cluster state that the view displays."""
 
     def current_selection(self) -> Selection:
@@ -93,11 +93,11 @@ class Shown(Protocol):
     def current_topic(self) -> str | None:
         """Return the selected or displayed topic, or None."""
 
-    def location_for_command(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Location | None:
         """Return the location that a command opens from this view, or None if the view defines none."""
 
 
-def by_topic(keys: Iterable[tuple[str, int]]) -> dict[str, tuple[int, ...]]:
+def group_by_topic(keys: Iterable[tuple[str, int]]) -> dict[str, tuple[int, ...]]:
     """Group (topic, partition) pairs into sorted partition indexes per topic."""
     grouped: dict[str, list[int]] = {}
     for topic, index in sorted(keys):

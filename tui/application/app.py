@@ -17,34 +17,34 @@ from textual.screen import Screen
 from textual.timer import Timer
 from textual.worker import Worker, WorkerState
 
-from ktui.adapters.cluster.model import is_same_but_quorum
+from ktui.adapters.cluster.model import is_same_except_quorum
 from ktui.aliases import method_aliases
-from ktui.tui.actions.command_kinds import NotUnderstood
-from ktui.tui.actions.page_stack import PageStack, Place
+from ktui.tui.actions.command_kinds import CommandError
+from ktui.tui.actions.page_stack import Location, PageStack
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.application import first_picture
-from ktui.tui.application.bindings import bindings, palette
+from ktui.tui.application.bindings import bindings, palette_entries
 from ktui.tui.application.browser_tab import BrowserTab
 from ktui.tui.application.command_line import completions, parse
-from ktui.tui.application.dispatch import Dispatch
-from ktui.tui.application.drawn_seconds import DrawnSeconds
+from ktui.tui.application.dispatch import CommandDispatcher
+from ktui.tui.application.drawn_seconds import RedrawSchedule
 from ktui.tui.application.heartbeat import Heartbeat
-from ktui.tui.application.kept_histories import KeptHistories
-from ktui.tui.application.opened_dialogs import OpensDialogs
-from ktui.tui.application.preload import load_behind
-from ktui.tui.application.save_picture import save_picture
+from ktui.tui.application.kept_histories import HistoryPins
+from ktui.tui.application.opened_dialogs import DialogMixin
+from ktui.tui.application.preload import preload_screens
+from ktui.tui.application.save_picture import save_screenshot
 from ktui.tui.application.visible_topics import VisibleTopics
 from ktui.tui.console.feed import FeedPort, PlayerPort
-from ktui.tui.console.newest_picture import NewestPicture, PictureGap
+from ktui.tui.console.newest_picture import StateMailbox, UpdateThrottle
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.console.state import Clock, ConsoleState
-from ktui.tui.kinds.topics import topic_page
+from ktui.tui.kinds.topics import topic_location
 from ktui.tui.look.themed_app import ThemedApp
-from ktui.tui.text.header import segments
+from ktui.tui.text.header import header_segments
 from ktui.tui.tty import terminal, unexpected_errors
 from ktui.tui.views import keys
 from ktui.tui.views.messages import (
-    Go,
+    Navigate,
     NewsArrived,
     OffersChanged,
     OthersInSight,
@@ -61,29 +61,27 @@ from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.text.cells import line
 
-LEAST: Final = Size(*first_picture.LEAST)
-LOAD_AT_LATEST_S: Final = 3.0
-TOO_SMALL: Final = (
-    f"This window is too small. ktui needs at least {LEAST.width} x {LEAST.height} (80 x 24 is recommended)."
-)
+MIN_SIZE: Final = Size(*first_picture.MIN_TERMINAL_SIZE)
+PRELOAD_DEADLINE_S: Final = 3.0
+TOO_SMALL: Final = f"This window is too small. ktui needs at least {MIN_SIZE.width} x {MIN_SIZE.height} (80 x 24 is recommended)."
 
 
 def _load_command_provider() -> type[Provider]:
     """Import the palette's command provider lazily and return its class."""
-    from ktui.tui.application.palette import CommandsInPalette
+    from ktui.tui.application.palette import CommandProvider
 
-    return CommandsInPalette
+    return CommandProvider
 
 
 def _load_topic_provider() -> type[Provider]:
     """Import the palette's topic provider lazily and return its class."""
-    from ktui.tui.application.palette import TopicsInPalette
+    from ktui.tui.application.palette import TopicProvider
 
-    return TopicsInPalette
+    return TopicProvider
 
 
 @method_aliases(look="update_subscriptions", save_picture="capture_screen", wear="switch_theme")
-class KtuiApp(OpensDialogs, ThemedApp[None]):
+class KtuiApp(DialogMixin, ThemedApp[None]):
     """The Textual application that shows the console for one live or replayed cluster.
 
     With `ticks=False`, no timers run and the caller advances time by calling `tick`.
@@ -93,8 +91,8 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
     TITLE = "ktui"
     BINDINGS: ClassVar[list[BindingType]] = bindings()
     COMMANDS = {_load_command_provider, _load_topic_provider}  # noqa: RUF012
-    HORIZONTAL_BREAKPOINTS = [(0, "-too-narrow"), (LEAST.width, "-wide-enough")]  # noqa: RUF012 - declared so
-    VERTICAL_BREAKPOINTS = [(0, "-too-low"), (LEAST.height, "-high-enough")]  # noqa: RUF012
+    HORIZONTAL_BREAKPOINTS = [(0, "-too-narrow"), (MIN_SIZE.width, "-wide-enough")]  # noqa: RUF012 - declared so
+    VERTICAL_BREAKPOINTS = [(0, "-too-low"), (MIN_SIZE.height, "-high-enough")]  # noqa: RUF012
 
     def __init__(
         self,
@@ -110,19 +108,19 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         super().__init__(settings.look, screen_priority=feed.screen)
         self.state = ConsoleState(feed, settings, player=player, clock=clock, monotonic=monotonic, zone=zone)
         self.page_stack = PageStack(settings.initial_location)
-        self.dispatch = Dispatch(self)
+        self.dispatch = CommandDispatcher(self)
         self.wants_another_cluster = False
         """Whether the application exited in order to switch clusters."""
         self._ticks = ticks
         self._heartbeat: Heartbeat | None = None
-        self._mailbox = NewestPicture(self._signal_new_state, wakes_always=player is not None)
-        self._throttle = PictureGap()
+        self._mailbox = StateMailbox(self._signal_new_state, wakes_always=player is not None)
+        self._throttle = UpdateThrottle()
         self._is_waiting = False
         self._preload_timer: Timer | None = None
         self._may_change = False
-        self._redraw_schedule = DrawnSeconds(self.state.monotonic)
+        self._redraw_schedule = RedrawSchedule(self.state.monotonic)
         self._visible_topics = VisibleTopics(self.state)
-        self._pins = KeptHistories(self.state)
+        self._pins = HistoryPins(self.state)
         self._tab = BrowserTab(self.open_url) if terminal.is_served() else None
         self.header = StatusLine(id="header")
         self.tab_bar = ScreenTabs()
@@ -155,7 +153,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         """Start the cluster feed and schedule the preloading of the other screens."""
         self.state.feed.start(self._mailbox.put, self._notify_threadsafe)
         if not self.is_headless:
-            self._preload_timer = self.set_timer(LOAD_AT_LATEST_S, self._load_other_screens)
+            self._preload_timer = self.set_timer(PRELOAD_DEADLINE_S, self._load_other_screens)
 
     def _load_other_screens(self) -> None:
         """Start importing the other screens in the background, at most once.
@@ -165,7 +163,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         if self._preload_timer is not None:
             self._preload_timer.stop()
             self._preload_timer = None
-            load_behind(self.screen_priority)
+            preload_screens(self.screen_priority)
 
     def on_unmount(self) -> None:
         if self._heartbeat is not None:
@@ -197,7 +195,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
             return
         if self._preload_timer is not None and picture.snapshot.is_loaded:
             self.call_after_refresh(self._load_other_screens)
-        if not is_same_but_quorum(shown.snapshot, picture.snapshot):
+        if not is_same_except_quorum(shown.snapshot, picture.snapshot):
             self.show_all()
         elif not picture.is_same(replace(shown, snapshot=picture.snapshot)):
             if arrived.is_only_later:
@@ -218,7 +216,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
     def show_header(self, *, with_tabs: bool = True) -> None:
         """Update the header, the browser tab and, if `with_tabs` is set, the tab bar."""
         surroundings = self.state.surroundings()
-        self.header.show(segments(self.state.snapshot, surroundings))
+        self.header.show(header_segments(self.state.snapshot, surroundings))
         if self._tab is not None:
             self._tab.follow(surroundings, self.page_stack.here)
         if with_tabs:
@@ -228,13 +226,15 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         """Update the key bar with the keys that currently apply."""
         self._may_change = self.state.settings.may_change
         if self.filter_bar.is_open or self.command_bar.is_open:
-            hints = self.pages.view.FILTER_HINTS if self.filter_bar.is_open else keys.WHILE_COMMANDING
+            hints = self.pages.view.FILTER_HINTS if self.filter_bar.is_open else keys.COMMAND_LINE_KEY_HINTS
             self.key_bar.show(hints)
             return
         can_go_back = self.page_stack.can_go_back or self.state.settings.leads_back
         first = self.pages.view.priority_keys()
         keymap, offered = self.state.settings.keymap, self.dispatch.offered()
-        self.key_bar.show(keys.bar(offered, keymap, self.size.width, has_way_back=can_go_back, first=first))
+        self.key_bar.show(
+            keys.key_bar_entries(offered, keymap, self.size.width, has_way_back=can_go_back, first=first)
+        )
 
     @on(OthersInSight)
     def update_subscriptions(self) -> None:
@@ -265,7 +265,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
 
     # Navigation
 
-    async def show_place(self, place: Place) -> None:
+    async def show_place(self, place: Location) -> None:
         """Close the filter and command bars and display the view for a location."""
         if self.filter_bar.is_open:
             self.pages.view.retain_filter(self.filter_bar.text if self._has_filter else "")
@@ -277,8 +277,8 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         # The visible rows are known only after the view has its size.
         self.call_after_refresh(self.update_subscriptions)
 
-    @on(Go)
-    async def _handle_navigate(self, event: Go) -> None:
+    @on(Navigate)
+    async def _handle_navigate(self, event: Navigate) -> None:
         """Navigate to the location that a view requested."""
         await self.dispatch.go(event.place)
 
@@ -291,7 +291,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
     async def _handle_topic_gone(self, event: TopicGone) -> None:
         """Remove a deleted topic's screen from the history, and leave that screen if it is displayed."""
         before = self.page_stack.here
-        self.page_stack.forget(topic_page(event.name))
+        self.page_stack.forget(topic_location(event.name))
         if self.page_stack.here != before:
             await self.show_place(self.page_stack.here)
 
@@ -335,7 +335,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
     def leave(self, code: int) -> None:
         """Exit with the given code, and force the process to end if shutdown hangs."""
         if not self.is_headless:
-            terminal.end_at_latest(code)
+            terminal.schedule_forced_exit(code)
         self.exit(return_code=code)
 
     def leave_for_another(self) -> None:
@@ -364,10 +364,10 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
 
     def capture_screen(self) -> None:
         """Save the screen as SVG and text files, and report the result."""
-        self.remark(save_picture(self, self.page_stack.here.screen, self.state.now()))
+        self.remark(save_screenshot(self, self.page_stack.here.screen, self.state.now()))
 
     def get_system_commands(self, screen: Screen[Any]) -> Iterable[SystemCommand]:
-        return palette(self.dispatch)
+        return palette_entries(self.dispatch)
 
     def _complete(self, text: str) -> list[str]:
         """Return the completions for text typed in the command bar."""
@@ -383,7 +383,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         """Parse and run the typed command, and show an error if it is rejected."""
         try:
             await self.dispatch.run_typed(parse(event.text, self.state.newest))
-        except NotUnderstood as error:
+        except CommandError as error:
             self.refuse(str(error))
         self.show_keys()
 
@@ -425,9 +425,9 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
     @on(TaskFailed)
     def _handle_task_failed(self, event: TaskFailed) -> None:
         """Log an unexpected error from a view's task and notify the user."""
-        self.say(unexpected_errors.note(event.error, "a view"))
+        self.say(unexpected_errors.log_unexpected_error(event.error, "a view"))
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
         """Log a failed worker's error and notify the user."""
         if event.state is WorkerState.ERROR and event.worker.error is not None:
-            self.say(unexpected_errors.note(event.worker.error, event.worker.group))
+            self.say(unexpected_errors.log_unexpected_error(event.worker.error, event.worker.group))

@@ -8,7 +8,7 @@ from textual.app import SystemCommand
 from textual.binding import Binding, BindingType
 
 from ktui.tui.actions.commands import COMMANDS, Command, how_to_run
-from ktui.tui.application.dispatch import Dispatch
+from ktui.tui.application.dispatch import CommandDispatcher
 from ktui.tui.look.themes import OWN_THEMES
 
 
@@ -29,7 +29,7 @@ def _create_binding(command: Command) -> Binding:
     )
 
 
-def palette(dispatch: Dispatch) -> Iterator[SystemCommand]:
+def palette_entries(dispatch: CommandDispatcher) -> Iterator[SystemCommand]:
     """Yield palette entries for the currently available commands and for ktui's themes.
 
     The entry of a command that needs an argument opens the command bar with the command filled in.
@@ -42,7 +42,7 @@ def palette(dispatch: Dispatch) -> Iterator[SystemCommand]:
         yield SystemCommand(f"theme {name}", "switch to this theme", dispatch.make_theme_callback(name))
 
 
-def palette_entry(dispatch: Dispatch, command: Command, *, is_offered: bool = True) -> SystemCommand:
+def palette_entry(dispatch: CommandDispatcher, command: Command, *, is_offered: bool = True) -> SystemCommand:
     """Build the palette entry for a command.
 
     If the command is not offered here, the entry explains why or leads to the command's screen.

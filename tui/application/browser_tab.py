@@ -5,9 +5,9 @@ from __future__ import annotations
 import json
 from collections.abc import Callable
 
-from ktui.tui.actions.page_stack import Place
-from ktui.tui.actions.paths import path_of
-from ktui.tui.text.header import Surroundings
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.paths import location_path
+from ktui.tui.text.header import HeaderContext
 from ktui.tui.text.sanitise import safe
 
 
@@ -22,11 +22,11 @@ class BrowserTab:
         self._open_url = open_url
         self._last_sent: dict[str, str] = {}
 
-    def follow(self, around: Surroundings, place: Place) -> None:
+    def follow(self, around: HeaderContext, place: Location) -> None:
         """Send the cluster health and current location to the browser tab if they have changed."""
         verdict = around.verdict
         title = f"{verdict.sign} {safe(around.name)}: {verdict.words}"
-        tab = {"title": title, "tone": verdict.tone.name.lower(), "path": path_of(place)}
+        tab = {"title": title, "tone": verdict.tone.name.lower(), "path": location_path(place)}
         if tab != self._last_sent:
             self._last_sent = tab
             self._open_url(f"ktui:{json.dumps(tab)}")

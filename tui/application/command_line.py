@@ -8,11 +8,11 @@ from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import NOTHING, NotUnderstood
+from ktui.tui.actions.command_kinds import NO_ARGUMENT, CommandError
 from ktui.tui.actions.commands import BY_WORD, Command
 from ktui.tui.actions.kinds import KINDS
 
-COMPLETIONS: Final = 40
+MAX_COMPLETIONS: Final = 40
 _MAX_SUGGESTIONS: Final = 2
 
 
@@ -38,10 +38,10 @@ def parse(text: str, snapshot: ClusterSnapshot | None = None) -> ParsedCommand:
         found = (kind.for_name(snapshot, word, argument) for kind in KINDS if kind.for_name)
         if first := next(filter(None, found), None):
             return parse(f"{first} {text}")
-    if command is None or (argument and command.argument is NOTHING):
+    if command is None or (argument and command.argument is NO_ARGUMENT):
         command, argument = _resolve(word, argument)
     if error := _argument_error(command, argument):
-        raise NotUnderstood(f":{command.words[0]} {error}.")
+        raise CommandError(f":{command.words[0]} {error}.")
     return ParsedCommand(command, argument)
 
 
@@ -50,9 +50,9 @@ def _resolve(word: str, argument: str) -> tuple[Command, str]:
 
     Raises CommandError with suggestions if the word is unknown or ambiguous.
     """
-    from ktui.tui.actions.search import by_synonym, search
+    from ktui.tui.actions.search import find_by_synonym, search
 
-    if argument and (command := by_synonym(f"{word} {argument}")):
+    if argument and (command := find_by_synonym(f"{word} {argument}")):
         return command, ""
     if command := BY_WORD.get(word.lower()):
         return command, argument
@@ -60,17 +60,17 @@ def _resolve(word: str, argument: str) -> tuple[Command, str]:
     candidates = [known for known in shortenable if word and known.startswith(word.lower())]
     if len({BY_WORD[known].name for known in candidates}) == 1:
         return BY_WORD[candidates[0]], argument
-    if command := by_synonym(word):
+    if command := find_by_synonym(word):
         return command, argument
     if candidates:
-        raise NotUnderstood(
+        raise CommandError(
             f"{word!r} is ambiguous: it matches {', '.join(candidates)}. Press tab to complete it."
         )
     similar = " or ".join(
         result.command.display_name for result in search(f"{word} {argument}")[:_MAX_SUGGESTIONS]
     )
     advice = f"Did you mean {similar}?" if similar else "Press ctrl+p to search all commands."
-    raise NotUnderstood(f"Unknown command {word!r}. {advice}")
+    raise CommandError(f"Unknown command {word!r}. {advice}")
 
 
 def _argument_error(command: Command, argument: str) -> str:
@@ -81,7 +81,7 @@ def _argument_error(command: Command, argument: str) -> str:
     expected = command.argument
     if not argument:
         return f"requires {expected.needed}" if expected.needed and not command.is_local else ""
-    if expected is NOTHING:
+    if expected is NO_ARGUMENT:
         return "does not accept an argument"
     try:
         expected.read(argument)
@@ -103,7 +103,7 @@ def completions(
     )
     if names is None:
         return []
-    return [f"{word} {end}" for end in islice(names(snapshot, rest.lstrip()), COMPLETIONS)]
+    return [f"{word} {end}" for end in islice(names(snapshot, rest.lstrip()), MAX_COMPLETIONS)]
 
 
 def _complete_word(start: str, offered: list[tuple[str, ...]]) -> list[str]:

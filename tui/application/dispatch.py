@@ -8,32 +8,32 @@ from typing import Protocol
 from textual.theme import BUILTIN_THEMES
 
 from ktui.aliases import method_aliases
-from ktui.tui.actions.command_kinds import NotUnderstood
+from ktui.tui.actions.command_kinds import CommandError
 from ktui.tui.actions.commands import BY_NAME, Command
-from ktui.tui.actions.kinds import meant
-from ktui.tui.actions.page_stack import PageStack, Place
+from ktui.tui.actions.kinds import resolve_command
+from ktui.tui.actions.page_stack import Location, PageStack
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.actions.selected import Selection
 from ktui.tui.application.command_line import ParsedCommand
-from ktui.tui.application.replay_handlers import open_past, replay_handlers, seek
+from ktui.tui.application.replay_handlers import replay_handlers, request_replay, seek
 from ktui.tui.application.why_not import (
     HasView,
-    instructions,
-    is_heard,
-    leads_to,
-    not_here,
-    offered,
-    why_never,
-    why_not,
+    available_commands,
+    disabled_reason,
+    is_key_active,
+    not_available_message,
+    target_location,
+    unavailable_reason,
+    usage_instructions,
 )
 from ktui.tui.console.state import PACE_STEP, ConsoleState
 from ktui.tui.look.themes import OWN_THEMES
-from ktui.tui.text.formats import size_in_words
+from ktui.tui.text.formats import size_with_unit
 from ktui.widgets.bars.command_bar import CommandBar
 
 
 @method_aliases(save_picture="capture_screen", turn_lock="toggle_lock", wear="switch_theme")
-class Host(Protocol):
+class CommandHost(Protocol):
     """The interface that the command dispatcher requires of the application."""
 
     @property
@@ -47,7 +47,7 @@ class Host(Protocol):
     @property
     def theme(self) -> str: ...
 
-    async def show_place(self, place: Place) -> None:
+    async def show_place(self, place: Location) -> None:
         """Display the view for a location."""
 
     def show_all(self) -> None:
@@ -92,12 +92,12 @@ class Host(Protocol):
     typer="make_prompt_callback",
     wearer="make_theme_callback",
 )
-class Dispatch:
+class CommandDispatcher:
     """A dispatcher that runs console commands from keys, the palette and the command line."""
 
-    def __init__(self, host: Host) -> None:
+    def __init__(self, host: CommandHost) -> None:
         self._host = host
-        self._last_locations: dict[str, Place] = {}
+        self._last_locations: dict[str, Location] = {}
         """The location last shown on each screen that has a picker."""
         self._handlers: dict[str, Callable[[], Awaitable[None] | None]] = {
             "open": lambda: host.simulate_key("enter"),
@@ -127,7 +127,7 @@ class Dispatch:
 
     def offered(self) -> frozenset[str]:
         """Return the names of the commands that can run in the current context."""
-        return offered(self._host)
+        return available_commands(self._host)
 
     @property
     def keymap(self) -> Mapping[str, str]:
@@ -135,18 +135,18 @@ class Dispatch:
 
     def handles_key(self, name: str) -> bool:
         """Return whether the command's key is active: it runs the command or explains why that is not allowed."""
-        return is_heard(self._host, BY_NAME[name])
+        return is_key_active(self._host, BY_NAME[name])
 
     async def run(self, name: str) -> None:
         """Run a command from its key or the palette, or show why it cannot run."""
         self._host.pages.view.select_row_for(name)
-        reason = why_not(self._host, BY_NAME[name])
+        reason = unavailable_reason(self._host, BY_NAME[name])
         if reason is not None:
             self._host.refuse(reason)
             return
         try:
             await self._execute(name)
-        except NotUnderstood as error:
+        except CommandError as error:
             self._host.refuse(str(error))
 
     async def _execute(self, name: str) -> None:
@@ -156,7 +156,7 @@ class Dispatch:
         command = BY_NAME[name]
         if command.changes_cluster:
             self._open_change_dialog(command)
-        elif (place := leads_to(self._host, command) or self._screen_location(name)) is not None:
+        elif (place := target_location(self._host, command) or self._screen_location(name)) is not None:
             await (self._restart_at if command.starts_over else self.go)(place)
             # A user who opens a whole list does not expect the filter of an earlier task.
             if place.subject is None:
@@ -170,7 +170,7 @@ class Dispatch:
             self._host.pages.view.run_command(name)
             self._host.show_keys()
 
-    def _screen_location(self, name: str) -> Place | None:
+    def _screen_location(self, name: str) -> Location | None:
         """Return the location that a screen's command opens, or None if the name is not a screen.
 
         A screen with a picker opens the picker. If the picker is already displayed, the screen returns to its
@@ -178,7 +178,7 @@ class Dispatch:
         """
         if name not in SCREENS:
             return None
-        place = Place(name)
+        place = Location(name)
         return self._last_locations.get(name, place) if self._host.page_stack.here == place else place
 
     def make_run_callback(self, name: str) -> Callable[[], Awaitable[None]]:
@@ -192,12 +192,12 @@ class Dispatch:
             if (
                 selection is None
                 or (current := self._current_selection(command)) == selection
-                or why_not(self._host, command)
+                or unavailable_reason(self._host, command)
             ):
                 await self.run(name)
             elif command.needs_topic and selection.topics and current.topics == selection.topics:
                 # A tail's cursor advances by itself.
-                self._host.open_change(meant(command, selection.thing, selection.listed), selection)
+                self._host.open_change(resolve_command(command, selection.thing, selection.listed), selection)
             else:
                 self._host.refuse("The selection has changed. Check it and try again.")
 
@@ -205,7 +205,7 @@ class Dispatch:
 
     def availability(self, command: Command) -> str:
         """Return a short phrase that says why a command is unavailable here, or which screen offers it."""
-        if (reason := why_never(self._host, command)) is not None:
+        if (reason := disabled_reason(self._host, command)) is not None:
             return f"{reason[0].lower()}{reason[1:]}".partition(". ")[0].removesuffix(".")
         return "not available here" if command.where is None else f"in {SCREENS[command.where.screen].label}"
 
@@ -220,13 +220,15 @@ class Dispatch:
             unavailable.
             """
             host, where = self._host, command.where
-            if reason := why_never(host, command) or (where and why_never(host, BY_NAME[where.screen])):
+            if reason := disabled_reason(host, command) or (
+                where and disabled_reason(host, BY_NAME[where.screen])
+            ):
                 host.refuse(reason)
             elif where is None:
-                host.refuse(not_here(host, command))
+                host.refuse(not_available_message(host, command))
             else:
-                await self.go(Place(where.screen))
-                host.remark(instructions(command, self.keymap))
+                await self.go(Location(where.screen))
+                host.remark(usage_instructions(command, self.keymap))
 
         return show_guidance
 
@@ -249,16 +251,16 @@ class Dispatch:
         )
         if is_like_key:
             self._host.pages.view.select_row_for(command.name)
-        reason = (why_not if is_like_key else why_never)(self._host, command)
+        reason = (unavailable_reason if is_like_key else disabled_reason)(self._host, command)
         if reason is not None:
-            raise NotUnderstood(reason)
+            raise CommandError(reason)
         match command.name:
             case "quit":
                 self._host.leave(0)
             case name if argument and name in SCREENS and not SCREENS[name].takes_no_subject:
                 await self.go(SCREENS[name].location_for(argument))
             case "theme" if argument:
-                self._host.switch_theme(theme_named(argument))
+                self._host.switch_theme(resolve_theme(argument))
             case "seek":
                 self._host.remark(seek(self._host.state, argument))
             case "earlier":
@@ -276,12 +278,12 @@ class Dispatch:
                 if argument:
                     self._host.pages.view.set_filter(argument)
 
-    async def _restart_at(self, place: Place) -> None:
+    async def _restart_at(self, place: Location) -> None:
         """Display a location and clear the navigation history."""
         self._host.page_stack.start(place)
         await self._host.show_place(place)
 
-    async def go(self, place: Place) -> None:
+    async def go(self, place: Location) -> None:
         """Navigate to a location and keep the current one in the history."""
         if SCREENS[place.screen].choice and place.subject is not None:
             self._last_locations[place.screen] = place
@@ -312,7 +314,7 @@ class Dispatch:
 
     async def _open_recording(self, time_text: str = "") -> None:
         """Load the cluster's recording at the given time, and exit so that the replay starts."""
-        await open_past(self._host.state, time_text)
+        await request_replay(self._host.state, time_text)
         self._host.leave_for_another()
 
     def _open_command_bar(self, text: str) -> None:
@@ -382,7 +384,7 @@ class Dispatch:
         text = self._host.pages.view.clipboard_text()
         if text:
             self._host.copy_to_clipboard(text)
-            self._host.remark(copied_words(text))
+            self._host.remark(copy_confirmation(text))
 
     def _snooze_problem(self, duration: str = "") -> None:
         """Snooze the selected problem for a duration, or toggle its snooze if no duration is given.
@@ -390,8 +392,8 @@ class Dispatch:
         Everything is redrawn because the header and tabs use the same problem list. Raises CommandError if
         snoozing is unavailable.
         """
-        if (reason := why_not(self._host, BY_NAME["put-off"])) is not None:
-            raise NotUnderstood(reason)
+        if (reason := unavailable_reason(self._host, BY_NAME["put-off"])) is not None:
+            raise CommandError(reason)
         if duration:
             self._host.remark(self._host.pages.view.run_with_argument("put-off", duration))
         else:
@@ -410,8 +412,8 @@ class Dispatch:
         """Open the dialog for a change to the resource named in the argument, or else to the selection."""
         selection = command.argument.about(argument) if argument else self._current_selection(command)
         if selection == Selection() and command.argument.needed:
-            raise NotUnderstood(f"{command.display_name} requires {command.argument.needed}.")
-        self._host.open_change(meant(command, selection.thing, selection.listed), selection)
+            raise CommandError(f"{command.display_name} requires {command.argument.needed}.")
+        self._host.open_change(resolve_command(command, selection.thing, selection.listed), selection)
 
     def _current_selection(self, command: Command) -> Selection:
         """Return the selection in the current view that the command applies to."""
@@ -419,19 +421,19 @@ class Dispatch:
         if command.needs_topic and (topic := view.current_topic()) is not None:
             chosen = view.current_selection()
             is_topic_command = (
-                meant(command, chosen.thing, chosen.listed) is command and not command.stands_for
+                resolve_command(command, chosen.thing, chosen.listed) is command and not command.stands_for
             )
             return Selection(topics=(topic,)) if is_topic_command else chosen
         return view.selection_for_command(command.name) if command.is_local else Selection()
 
 
-def copied_words(text: str) -> str:
+def copy_confirmation(text: str) -> str:
     """Return the message that confirms a copy to the clipboard.
 
     Multi-line text is summarized by size, because its first line may be just a bracket.
     """
     if (lines := len(text.splitlines())) > 1:
-        return f"Copied {lines:,} lines, {size_in_words(len(text.encode(errors='replace')))}."
+        return f"Copied {lines:,} lines, {size_with_unit(len(text.encode(errors='replace')))}."
     first = text.split("\t")[0][:50]
     return f"Copied: {first}{'' if first == text else '…'}"
 
@@ -442,14 +444,14 @@ def next_theme(worn: str) -> str:
     return names[(names.index(worn) + 1) % len(names)] if worn in names else names[0]
 
 
-def theme_named(text: str) -> str:
+def resolve_theme(text: str) -> str:
     """Return the theme that matches a full name or a unique substring. Raises CommandError if there is none."""
     wanted = text.lower()
     for names in (OWN_THEMES, BUILTIN_THEMES):
         found = [name for name in names if wanted in name]
         if wanted in names or len(found) == 1:
             return wanted if wanted in names else found[0]
-    raise NotUnderstood(f"Unknown theme {text!r}. Choose from: {', '.join((*OWN_THEMES, *BUILTIN_THEMES))}.")
+    raise CommandError(f"Unknown theme {text!r}. Choose from: {', '.join((*OWN_THEMES, *BUILTIN_THEMES))}.")
 
 
 def _format_pace(pace: float) -> str:

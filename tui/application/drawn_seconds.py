@@ -7,20 +7,20 @@ from typing import Final
 
 from ktui.aliases import method_aliases
 
-FRESH_S: Final = 0.95
+REDRAW_INTERVAL_S: Final = 0.95
 """The minimum age of the screen before it is redrawn only because time has passed or the controllers' log has grown.
 """
-CALM_S: Final = 1.95
+IDLE_REDRAW_INTERVAL_S: Final = 1.95
 """The minimum age of the screen before such a redraw while the cluster is idle."""
 
 
 @method_aliases(are_due="is_due", draw="mark_drawn", rest="mark_idle")
-class DrawnSeconds:
+class RedrawSchedule:
     """A schedule that decides when to redraw time-dependent text, less often while the cluster is idle."""
 
     def __init__(self, clock: Callable[[], float]) -> None:
         self._clock = clock
-        self._drawn_at = -FRESH_S
+        self._drawn_at = -REDRAW_INTERVAL_S
         self._is_idle = False
 
     def mark_drawn(self) -> None:
@@ -36,7 +36,7 @@ class DrawnSeconds:
 
         A redraw also ends idle mode, so the normal interval applies again if updates stop arriving.
         """
-        if self._clock() - self._drawn_at < (CALM_S if self._is_idle else FRESH_S):
+        if self._clock() - self._drawn_at < (IDLE_REDRAW_INTERVAL_S if self._is_idle else REDRAW_INTERVAL_S):
             return False
         if self._is_idle:
             self.mark_drawn()

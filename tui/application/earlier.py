@@ -7,11 +7,11 @@ from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from ktui.tui.application.app import KtuiApp
-    from ktui.tui.console.past import Past
+    from ktui.tui.console.past import OpenedRecording
     from ktui.tui.console.settings import ConsoleSettings
 
 
-def run_with_its_past(app: KtuiApp) -> KtuiApp:
+def run_with_replays(app: KtuiApp) -> KtuiApp:
     """Run the console and every replay that it opens, and return the application that was shown last."""
     app.run()
     while app.failure is None and app.state.wanted_past is not None:
@@ -25,15 +25,15 @@ def run_with_its_past(app: KtuiApp) -> KtuiApp:
     return app
 
 
-def _create_replay_app(live: KtuiApp, past: Past) -> KtuiApp:
+def _create_replay_app(live: KtuiApp, past: OpenedRecording) -> KtuiApp:
     """Create a read-only replay application for a recording, with the live console's current settings."""
-    from ktui.adapters.groups.view import NOTHING
+    from ktui.adapters.groups.view import NO_INTEREST
     from ktui.adapters.recordings.replay_feed import ReplayFeed
     from ktui.tui.actions.screens import BY_NAME as SCREENS
     from ktui.tui.application.app import KtuiApp
 
     state, screen = live.state, _root_screen(live)
-    state.feed.look_at_groups(NOTHING)
+    state.feed.look_at_groups(NO_INTEREST)
     keys = (
         f"Press {state.key('pause')} to play or {state.key('quit')} to return to the live console. Use :seek to "
         "jump to a time."

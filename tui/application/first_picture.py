@@ -12,30 +12,30 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.tui.cells.rates import IN_TABLES, RateLook
-from ktui.tui.problems.verdict import verdict
-from ktui.tui.text.header import Surroundings, age_line, segments
+from ktui.adapters.live.picture import ClusterState
+from ktui.tui.cells.rates import IN_TABLES, RateRenderer
+from ktui.tui.problems.verdict import health_verdict
+from ktui.tui.text.header import HeaderContext, age_line, header_segments
 from ktui.tui.tty import terminal
 from ktui.tui.tty.charset import Charset
 from ktui.tui.tty.splash import draw
 from ktui.tui.views.topics.rows import (
     GREATEST_FIRST,
-    Held,
-    TopicLook,
+    TopicColumnWidths,
+    TopicRowContext,
     TopicRows,
     columns,
-    first_order,
-    first_topics,
+    default_sort_column,
+    initial_topic_index,
     title,
 )
 from ktui.widgets.lines.segments import arrange
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.tables.table_lines import GUTTER, header_line, row_runs
-from ktui.widgets.text.cells import Line, Run, Tone
-from ktui.widgets.text.escapes import escaped
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.escapes import to_ansi
 
-LEAST: Final = (60, 15)
+MIN_TERMINAL_SIZE: Final = (60, 15)
 """The minimum number of columns and lines that the console needs."""
 TOP: Final = 2
 """The number of lines above a view: the header and the tab bar."""
@@ -43,11 +43,11 @@ BOTTOM: Final = 1
 SCROLLBAR: Final = 1
 
 
-class FirstPicture:
+class StartupPreview:
     """A renderer that draws the header and topic list once, before Textual has loaded."""
 
     def __init__(
-        self, surroundings: Surroundings, size: tuple[int, int], *, has_topics: bool, has_colours: bool
+        self, surroundings: HeaderContext, size: tuple[int, int], *, has_topics: bool, has_colours: bool
     ) -> None:
         """Set up the preview. `has_topics` means that the console opens on the topic list, so the list is drawn
         below the header.
@@ -58,52 +58,54 @@ class FirstPicture:
         self._has_colours = has_colours
         self._is_drawn = False
 
-    def take(self, picture: ClusterPicture) -> None:
+    def take(self, picture: ClusterState) -> None:
         """Draw the first cluster state that has both topics and brokers. This runs on the feed's thread."""
         is_complete = picture.snapshot.is_loaded and picture.snapshot.brokers_loaded
         if is_complete and not self._is_drawn:
             self._is_drawn = True
             draw(self._render_ansi(picture))
 
-    def _render_ansi(self, picture: ClusterPicture) -> str:
+    def _render_ansi(self, picture: ClusterState) -> str:
         """Render the preview as text with ANSI positioning and color codes."""
         return "".join(
-            f"\x1b[{number};1H{escaped(line, has_colours=self._has_colours)}\x1b[K"
+            f"\x1b[{number};1H{to_ansi(line, has_colours=self._has_colours)}\x1b[K"
             for number, line in enumerate(self._preview_lines(picture), 1)
         )
 
-    def _preview_lines(self, picture: ClusterPicture) -> Iterator[Line]:
+    def _preview_lines(self, picture: ClusterState) -> Iterator[Line]:
         """Yield the header line and, if enabled, the topic list."""
         snapshot = picture.snapshot
         surroundings = replace(
-            self._surroundings, verdict=verdict(snapshot, picture.problems, now=snapshot.taken_at)
+            self._surroundings, verdict=health_verdict(snapshot, picture.problems, now=snapshot.taken_at)
         )
-        yield arrange(segments(snapshot, surroundings), self._columns)
+        yield arrange(header_segments(snapshot, surroundings), self._columns)
         if self._has_topics:
             yield ()
             yield from self._topic_lines(picture)
 
-    def _topic_lines(self, picture: ClusterPicture) -> Iterator[Line]:
+    def _topic_lines(self, picture: ClusterState) -> Iterator[Line]:
         """Yield the title, the column headers and as many topic rows as fit in the terminal."""
         topics, width = picture.snapshot.topics, self._columns - SCROLLBAR
         spark_width = IN_TABLES.at(self._columns)
         look = replace(
-            TopicLook.from_snapshot(picture.snapshot, picture.problems),
-            rates=RateLook(spark_width=spark_width),
+            TopicRowContext.from_snapshot(picture.snapshot, picture.problems),
+            rates=RateRenderer(spark_width=spark_width),
         )
-        rows, column = TopicRows(first_topics(topics), look), first_order(topics)
-        placed = lay_out(columns(spark_width, Held.from_snapshot(picture.snapshot)), width - GUTTER)
+        rows, column = TopicRows(initial_topic_index(topics), look), default_sort_column(topics)
+        placed = lay_out(
+            columns(spark_width, TopicColumnWidths.from_snapshot(picture.snapshot)), width - GUTTER
+        )
         yield title(rows.count, len(topics) if rows.count == len(topics) else None)
         yield (header_line(placed, (column, column in GREATEST_FIRST)),)
         for number in range(min(rows.count, self._rows - TOP - BOTTOM - 2)):
             row = rows.row(number)
             runs = row_runs(row, placed, width, is_selected=not number)
-            yield tuple(Run(run.text, row.tone) if run.tone is Tone.NORMAL else run for run in runs)
+            yield tuple(TextRun(run.text, row.tone) if run.tone is Tone.NORMAL else run for run in runs)
 
 
-def first_picture(
+def create_startup_preview(
     target: ConnectionConfig, name: str, charset: Charset, *, is_locked: bool, has_topics: bool
-) -> FirstPicture | None:
+) -> StartupPreview | None:
     """Create the startup preview for this terminal.
 
     Return None in a browser, or if the terminal is too small or cannot display Unicode symbols.
@@ -112,10 +114,10 @@ def first_picture(
         size = os.get_terminal_size(2)
     except OSError:
         return None
-    is_large_enough = size.columns >= LEAST[0] and size.lines >= LEAST[1]
+    is_large_enough = size.columns >= MIN_TERMINAL_SIZE[0] and size.lines >= MIN_TERMINAL_SIZE[1]
     if terminal.is_served() or charset is not Charset.UNICODE or not is_large_enough:
         return None
-    surroundings = Surroundings(
+    surroundings = HeaderContext(
         name,
         target.environment,
         target.color,
@@ -123,4 +125,4 @@ def first_picture(
         is_locked,
         age=age_line(0.0, period_s=1.0),
     )
-    return FirstPicture(surroundings, size, has_topics=has_topics, has_colours=not terminal.has_no_colour())
+    return StartupPreview(surroundings, size, has_topics=has_topics, has_colours=not terminal.has_no_colour())

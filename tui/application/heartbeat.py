@@ -8,13 +8,13 @@ from typing import Final, Protocol
 
 from textual.timer import Timer, TimerCallback
 
-from ktui.tui.console.newest_picture import PictureGap
+from ktui.tui.console.newest_picture import UpdateThrottle
 from ktui.tui.tty import terminal, unexpected_errors
 
 PERIOD_S: Final = 1.0
 
 
-class Watched(Protocol):
+class HeartbeatHost(Protocol):
     """The interface that the heartbeat requires of the application."""
 
     @property
@@ -37,7 +37,7 @@ class Heartbeat:
     Create it when the application is mounted. `stop` removes the timer and the event loop's handlers.
     """
 
-    def __init__(self, app: Watched, gap: PictureGap) -> None:
+    def __init__(self, app: HeartbeatHost, gap: UpdateThrottle) -> None:
         self._app = app
         self._throttle = gap
         self._due_at = time.monotonic() + PERIOD_S
@@ -47,7 +47,7 @@ class Heartbeat:
             for number, code in terminal.CODE_OF_SIGNAL.items():
                 # Without these handlers, Textual dies immediately and leaves the alternate screen on and echo off.
                 self._loop.add_signal_handler(number, self._handle_signal, code)
-        unexpected_errors.watch(self._loop, app.say)
+        unexpected_errors.install_error_handlers(self._loop, app.say)
 
     def _handle_signal(self, code: int) -> None:
         """Exit the application with the signal's code, or end the process immediately if the terminal is gone."""

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.text.rates_help import left_out_words
+from ktui.tui.text.rates_help import history_limit_warning
 
 
-class KeptHistories:
+class HistoryPins:
     """A tracker that reports to the feed which topics must retain their rate history."""
 
     def __init__(self, state: ConsoleState) -> None:
@@ -18,7 +18,7 @@ class KeptHistories:
         self._pinned: tuple[str, ...] = ()
         self._left_out: str | None = None
 
-    def follow(self, way: Iterable[Place], marked: Iterable[str]) -> str | None:
+    def follow(self, way: Iterable[Location], marked: Iterable[str]) -> str | None:
         """Pin the topics of the charts in the navigation history `way`, followed by the marked topics.
 
         Return a warning the first time that not all of them fit, or None otherwise.
@@ -28,7 +28,7 @@ class KeptHistories:
         if pinned != self._pinned:
             self._pinned = pinned
             self._state.feed.pin(pinned)
-        left_out = left_out_words(self._state.newest_rates)
+        left_out = history_limit_warning(self._state.newest_rates)
         is_new = left_out is not None and left_out != self._left_out
         self._left_out = left_out
         return f"{left_out}." if is_new else None

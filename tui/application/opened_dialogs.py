@@ -11,15 +11,15 @@ from textual.worker import Worker
 from ktui.aliases import method_aliases
 from ktui.tui.actions.command_kinds import Command
 from ktui.tui.actions.selected import Selection
-from ktui.tui.application.sentences import SpeakingApp
-from ktui.widgets.output.keys_in_order import KeysInOrder
+from ktui.tui.application.sentences import NotifyingApp
+from ktui.widgets.output.keys_in_order import OrderedKeysApp
 
 if TYPE_CHECKING:
     from ktui.tui.dialogs.host import DialogHost
 
 
 @method_aliases(opens_no_more="release_keys", turn_lock="toggle_lock")
-class OpensDialogs(KeysInOrder[Any], SpeakingApp):
+class DialogMixin(OrderedKeysApp[Any], NotifyingApp):
     """An application mixin that opens dialogs in a worker and buffers keystrokes until the dialog appears."""
 
     _opening: Worker[None] | None = None
@@ -37,9 +37,9 @@ class OpensDialogs(KeysInOrder[Any], SpeakingApp):
 
     def toggle_lock(self) -> None:
         """Start a worker that locks changes or opens the dialog to unlock them."""
-        from ktui.tui.dialogs.unlock import turn_lock
+        from ktui.tui.dialogs.unlock import toggle_lock
 
-        self._start_dialog_worker(turn_lock(cast("DialogHost", self)), "lock")
+        self._start_dialog_worker(toggle_lock(cast("DialogHost", self)), "lock")
 
     def _start_dialog_worker(self, work: Coroutine[Any, Any, None], group: str) -> None:
         """Run a coroutine that opens dialogs in a worker, and track it so that keys are buffered."""

@@ -13,15 +13,15 @@ from textual.content import Content
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.tui.actions.search import Match, search
 from ktui.tui.application.bindings import palette_entry
-from ktui.tui.application.dispatch import Dispatch
+from ktui.tui.application.dispatch import CommandDispatcher
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.topics import names_from, topic_page
+from ktui.tui.kinds.topics import complete_topic_name, topic_location
 from ktui.tui.look.themes import OWN_THEMES
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.messages import Go
+from ktui.tui.views.messages import Navigate
 
-MOST: Final = 20
-SEARCHED: Final = 20_000
+MAX_TOPIC_RESULTS: Final = 20
+MAX_TOPICS_SCANNED: Final = 20_000
 """The maximum number of topic names scanned for a substring. Prefix search has no limit."""
 
 
@@ -36,10 +36,10 @@ class HasDispatch(HasState, Protocol):
     """An application that exposes its console state and command dispatcher."""
 
     @property
-    def dispatch(self) -> Dispatch: ...
+    def dispatch(self) -> CommandDispatcher: ...
 
 
-class CommandsInPalette(Provider):
+class CommandProvider(Provider):
     """A palette provider that lists the commands available on this screen and searches all commands."""
 
     async def discover(self) -> AsyncIterator[DiscoveryHit]:
@@ -72,27 +72,29 @@ class CommandsInPalette(Provider):
                 )
 
 
-class TopicsInPalette(Provider):
+class TopicProvider(Provider):
     """A palette provider that finds topics by name."""
 
     async def search(self, query: str) -> AsyncIterator[Hit]:
         """Yield a hit that opens each topic whose name contains the query."""
         snapshot = cast("HasState", self.app).state.snapshot
-        for rank, name in enumerate(topics_with(snapshot, query)):
-            go = partial(self.app.post_message, Go(topic_page(name)))
+        for rank, name in enumerate(search_topics(snapshot, query)):
+            go = partial(self.app.post_message, Navigate(topic_location(name)))
             # Rank topics below the commands that also match.
-            yield Hit(0.5 - rank / (2 * MOST), Content(safe(name)), go, text=name, help="topic")
+            yield Hit(0.5 - rank / (2 * MAX_TOPIC_RESULTS), Content(safe(name)), go, text=name, help="topic")
 
 
-def topics_with(snapshot: ClusterSnapshot, part: str) -> list[str]:
+def search_topics(snapshot: ClusterSnapshot, part: str) -> list[str]:
     """Return a limited number of topic names that start with `part`, followed by names that contain it."""
     if not part:
         return []
-    first = islice(names_from(snapshot, part), MOST)
-    return list(islice(dict.fromkeys((*first, *_topics_containing(snapshot, part.casefold()))), MOST))
+    first = islice(complete_topic_name(snapshot, part), MAX_TOPIC_RESULTS)
+    return list(
+        islice(dict.fromkeys((*first, *_topics_containing(snapshot, part.casefold()))), MAX_TOPIC_RESULTS)
+    )
 
 
 def _topics_containing(snapshot: ClusterSnapshot, part: str) -> Iterator[str]:
     """Return a limited number of topic names that contain the case-folded substring."""
-    names = (topic.name for topic in islice(snapshot.topics, SEARCHED))
-    return islice((name for name in names if part in name.casefold()), MOST)
+    names = (topic.name for topic in islice(snapshot.topics, MAX_TOPICS_SCANNED))
+    return islice((name for name in names if part in name.casefold()), MAX_TOPIC_RESULTS)

@@ -26,7 +26,7 @@ MODULES: Final = (
 )
 
 
-def load_behind(screen: ScreenPriority) -> None:
+def preload_screens(screen: ScreenPriority) -> None:
     """Import the view and dialog modules on a background thread.
 
     Code that needs a module in the meantime imports it itself, or waits for that module's import to finish.

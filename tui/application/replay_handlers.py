@@ -7,14 +7,14 @@ from collections.abc import Callable
 from typing import Final
 
 from ktui.adapters.common.errors import AdapterError
-from ktui.tui.actions.command_kinds import NotUnderstood
+from ktui.tui.actions.command_kinds import CommandError
 from ktui.tui.console.feed import PlayerPort
-from ktui.tui.console.past import folder_of, past_at
+from ktui.tui.console.past import open_recording_at, profile_recording_directory
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.text.replay import beyond, moment_of
+from ktui.tui.text.replay import out_of_range_message, parse_seek_target
 from ktui.tui.text.sanitise import safe
 
-LEAP_S: Final = 10.0
+SKIP_S: Final = 10.0
 
 
 def replay_handlers(state: Callable[[], ConsoleState]) -> dict[str, Callable[[], None]]:
@@ -24,15 +24,15 @@ def replay_handlers(state: Callable[[], ConsoleState]) -> dict[str, Callable[[],
         """Return the replay player. Raises CommandError if the console is live."""
         current_player = state().player
         if current_player is None:
-            raise NotUnderstood("This command works only in a replay.")
+            raise CommandError("This command works only in a replay.")
         return current_player
 
     return {
         "next-problem": lambda: player().next_problem(),
         "step": lambda: player().step(),
         "step-back": lambda: player().step_back(),
-        "ten-back": lambda: player().seek_by(-LEAP_S),
-        "ten-on": lambda: player().seek_by(LEAP_S),
+        "ten-back": lambda: player().seek_by(-SKIP_S),
+        "ten-on": lambda: player().seek_by(SKIP_S),
     }
 
 
@@ -43,17 +43,19 @@ def seek(state: ConsoleState, text: str) -> str:
     """
     player = state.player
     if player is None:
-        raise NotUnderstood("This command works only in a replay.")
+        raise CommandError("This command works only in a replay.")
     playing = player.playing
     try:
-        timestamp = moment_of(text, playing, state.times)
+        timestamp = parse_seek_target(text, playing, state.times)
     except ValueError as error:
-        raise NotUnderstood(f"{error}.") from None
+        raise CommandError(f"{error}.") from None
     player.seek(timestamp)
-    return beyond(timestamp, playing, state.times) or f"Jumped to {state.times.full(timestamp)}."
+    return (
+        out_of_range_message(timestamp, playing, state.times) or f"Jumped to {state.times.full(timestamp)}."
+    )
 
 
-async def open_past(state: ConsoleState, text: str) -> None:
+async def request_replay(state: ConsoleState, text: str) -> None:
     """Load the cluster's recording and store it in `state.wanted_past` to be replayed next.
 
     The replay starts at the time given in `text`, or by default at the time this console started. Raises
@@ -61,14 +63,16 @@ async def open_past(state: ConsoleState, text: str) -> None:
     """
     name, now = state.settings.name, state.now()
     try:
-        directory = folder_of(name)
+        directory = profile_recording_directory(name)
         if directory is None:
-            raise NotUnderstood(
+            raise CommandError(
                 f"No recording of {safe(name)} was found. Create one with ktui watch --record DIR. "
                 "On a controller, ktui replay --metadata-log DIR shows broker and topic history."
             )
         start = text or state.timeline.since or now
         cluster_id = state.newest.cluster_id
-        state.wanted_past = await asyncio.to_thread(past_at, directory, cluster_id, start, now, state.times)
+        state.wanted_past = await asyncio.to_thread(
+            open_recording_at, directory, cluster_id, start, now, state.times
+        )
     except (AdapterError, ValueError) as error:
-        raise NotUnderstood(f"{safe(str(error))}.") from None
+        raise CommandError(f"{safe(str(error))}.") from None

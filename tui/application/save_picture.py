@@ -8,14 +8,14 @@ from typing import Any, Final
 
 from textual.app import App
 
-from ktui.tui.exports.new_files import write_new
+from ktui.tui.exports.new_files import write_new_files
 from ktui.tui.text.chart_data import file_stem
 
 _FONTS: Final = re.compile(r"@font-face\s*\{.*?\}\s*", re.DOTALL)
 """The font rules in Textual's screenshots, which would make the viewer fetch fonts from a third party."""
 
 
-def save_picture(app: App[Any], name: str, now: float) -> str:
+def save_screenshot(app: App[Any], name: str, now: float) -> str:
     """Save the screen as SVG and text files, and return a message with their location or the error."""
     svg = _FONTS.sub("", app.export_screenshot(title="ktui"))
     files: dict[str, Iterable[str]] = {"svg": [svg]}
@@ -23,4 +23,4 @@ def save_picture(app: App[Any], name: str, now: float) -> str:
     compositor = getattr(app.screen, "_compositor", None)
     if compositor is not None:
         files["txt"] = (f"{strip.text.rstrip()}\n" for strip in compositor.render_strips())
-    return write_new(file_stem(name, now), files)
+    return write_new_files(file_stem(name, now), files)

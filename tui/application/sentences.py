@@ -12,9 +12,9 @@ from textual.notifications import Notification
 from ktui.aliases import method_aliases
 from ktui.tui.text.sanitise import safe
 
-SHOWN_S: Final = 5.0
-KEPT_S: Final = 3600.0
-READ_S: Final = 1.5
+TRANSIENT_TIMEOUT_S: Final = 5.0
+PERSISTENT_TIMEOUT_S: Final = 3600.0
+MIN_DISPLAY_S: Final = 1.5
 """The minimum time that a notification stays visible, whichever key is pressed."""
 REFUSED: Final = "✕ Not done"
 UNFINISHED: Final = "▲ Needs attention"
@@ -22,7 +22,7 @@ UNFINISHED: Final = "▲ Needs attention"
 
 
 @method_aliases(forget_refusals="dismiss_refusals", saying="progress_notification")
-class SpeakingApp(App[Any]):
+class NotifyingApp(App[Any]):
     """A Textual application that shows notifications without duplicating one that is still visible."""
 
     _last_remark = ""
@@ -31,13 +31,17 @@ class SpeakingApp(App[Any]):
         """Show a transient notification, unless the same text is already visible."""
         text = safe(sentence)
         if not self._is_notification_visible(text):
-            self.notify(text, timeout=SHOWN_S, markup=False)
+            self.notify(text, timeout=TRANSIENT_TIMEOUT_S, markup=False)
 
     @contextmanager
     def progress_notification(self, sentence: str) -> Iterator[None]:
         """Show a notification for the duration of the `with` block."""
         text = safe(sentence)
-        self.notify(text, timeout=KEPT_S if hasattr(self, "_unnotify") else SHOWN_S, markup=False)
+        self.notify(
+            text,
+            timeout=PERSISTENT_TIMEOUT_S if hasattr(self, "_unnotify") else TRANSIENT_TIMEOUT_S,
+            markup=False,
+        )
         try:
             yield
         finally:
@@ -66,7 +70,7 @@ class SpeakingApp(App[Any]):
         text = safe(sentence)
         if not self._is_notification_visible(text):
             self.dismiss_refusals(younger_too=True)
-            timeout_s = KEPT_S if hasattr(self, "_unnotify") else 2 * SHOWN_S
+            timeout_s = PERSISTENT_TIMEOUT_S if hasattr(self, "_unnotify") else 2 * TRANSIENT_TIMEOUT_S
             title = UNFINISHED if was_made else REFUSED
             self.notify(text, title=title, severity="error", timeout=timeout_s, markup=False)
 
@@ -76,7 +80,7 @@ class SpeakingApp(App[Any]):
         With `younger_too`, dismiss recent refusals as well.
         """
         for notification in self._visible_notifications():
-            is_read = notification.timeout - notification.time_left >= READ_S
+            is_read = notification.timeout - notification.time_left >= MIN_DISPLAY_S
             is_refusal = notification.title in (REFUSED, UNFINISHED)
             # A change can fail while the user is busy elsewhere, so the next key press does not prove that the
             # error was seen.

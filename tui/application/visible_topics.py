@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui.adapters.groups.view import NOTHING
+from ktui.adapters.groups.view import NO_INTEREST
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.views.view import View
 
@@ -13,7 +13,7 @@ class VisibleTopics:
     def __init__(self, state: ConsoleState) -> None:
         self._state = state
         self._topics: frozenset[str] = frozenset()
-        self._groups = NOTHING
+        self._groups = NO_INTEREST
 
     def follow(self, view: View) -> None:
         """Report the view's visible topics and groups to the feed if they have changed. No groups are requested
@@ -23,7 +23,7 @@ class VisibleTopics:
         if topics != self._topics:
             self._topics = topics
             self._state.feed.look_at(topics)
-        groups = NOTHING if self._state.is_paused else view.wanted_groups()
+        groups = NO_INTEREST if self._state.is_paused else view.wanted_groups()
         if groups != self._groups:
             self._groups = groups
             self._state.feed.look_at_groups(groups)

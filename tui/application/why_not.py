@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Final, Protocol
 
 from ktui.tui.actions.commands import COMMANDS, Command, how_to_run
-from ktui.tui.actions.page_stack import PageStack, Place
+from ktui.tui.actions.page_stack import Location, PageStack
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.tty import terminal
@@ -22,7 +22,7 @@ class HasView(Protocol):
     def view(self) -> View: ...
 
 
-class Shown(Protocol):
+class ConsoleContext(Protocol):
     """The console state, navigation history and current view that determine which commands are available."""
 
     @property
@@ -33,40 +33,40 @@ class Shown(Protocol):
     def pages(self) -> HasView: ...
 
 
-def leads_to(shown: Shown, command: Command) -> Place | None:
+def target_location(shown: ConsoleContext, command: Command) -> Location | None:
     """Return the location that the command opens from the current view, or None."""
     return None if command.leads is None else command.leads(shown.pages.view)
 
 
-def offered(shown: Shown) -> frozenset[str]:
+def available_commands(shown: ConsoleContext) -> frozenset[str]:
     """Return the names of the commands that can run in the current context."""
     offers = shown.pages.view.offered_commands()
     return frozenset(
         command.name
         for command in COMMANDS
-        if why_never(shown, command) is None and _inapplicable_reason(shown, command, offers) is None
+        if disabled_reason(shown, command) is None and _inapplicable_reason(shown, command, offers) is None
     )
 
 
-def why_not(shown: Shown, command: Command) -> str | None:
+def unavailable_reason(shown: ConsoleContext, command: Command) -> str | None:
     """Return the reason that the command cannot run in the current context, or None if it can."""
-    return why_never(shown, command) or _inapplicable_reason(
+    return disabled_reason(shown, command) or _inapplicable_reason(
         shown, command, shown.pages.view.offered_commands()
     )
 
 
-def is_heard(shown: Shown, command: Command) -> bool:
+def is_key_active(shown: ConsoleContext, command: Command) -> bool:
     """Return whether the command's key is active: it runs the command or explains why that is not allowed."""
     is_here = _inapplicable_reason(shown, command, shown.pages.view.offered_commands()) is None
     return is_here and _unsupported_reason(shown, command) is None
 
 
-def why_never(shown: Shown, command: Command) -> str | None:
+def disabled_reason(shown: ConsoleContext, command: Command) -> str | None:
     """Return the reason that the command cannot run on any screen, even with an argument, or None if it can."""
     return _unsupported_reason(shown, command) or _forbidden_reason(shown, command)
 
 
-def _unsupported_reason(shown: Shown, command: Command) -> str | None:
+def _unsupported_reason(shown: ConsoleContext, command: Command) -> str | None:
     """Return the reason that this kind of console (live, replay or web) cannot run the command, or None if it can."""
     settings, is_replay = shown.state.settings, shown.state.player is not None
     if is_replay and command.needs_cluster:
@@ -86,7 +86,7 @@ def _unsupported_reason(shown: Shown, command: Command) -> str | None:
     return None
 
 
-def _forbidden_reason(shown: Shown, command: Command) -> str | None:
+def _forbidden_reason(shown: ConsoleContext, command: Command) -> str | None:
     """Return the reason that a change is blocked by read-only mode or the lock, or None if it is allowed."""
     settings = shown.state.settings
     if not command.changes_cluster or settings.may_change:
@@ -96,17 +96,17 @@ def _forbidden_reason(shown: Shown, command: Command) -> str | None:
     return f"Changes are locked. Press {shown.state.key('lock')} to unlock them."
 
 
-def _inapplicable_reason(shown: Shown, command: Command, offers: frozenset[str]) -> str | None:
+def _inapplicable_reason(shown: ConsoleContext, command: Command, offers: frozenset[str]) -> str | None:
     """Return the reason that the command does not apply to the current view or selection, or None if it applies."""
     is_missing = (
         (command.is_local and command.name not in offers)
         or (command.needs_topic and shown.pages.view.current_topic() is None)
         or (command.leads is not None and not _changes_location(shown, command))
     )
-    return not_here(shown, command) if is_missing else None
+    return not_available_message(shown, command) if is_missing else None
 
 
-def not_here(shown: Shown, command: Command) -> str:
+def not_available_message(shown: ConsoleContext, command: Command) -> str:
     """Return a message that says the command is not available here and where to find it."""
     message, where = f"{command.display_name} is not available here.", command.where
     if where is None:
@@ -117,7 +117,7 @@ def not_here(shown: Shown, command: Command) -> str:
     return f"{message} Go to {SCREENS[where.screen].command.display_name}{step}."
 
 
-def instructions(command: Command, keymap: Mapping[str, str]) -> str:
+def usage_instructions(command: Command, keymap: Mapping[str, str]) -> str:
     """Return a message that explains how to run the command on the screen that offers it."""
     how = how_to_run(command, keymap)
     action = f"{'type' if how == command.display_name else 'press'} {how} to {command.help}."
@@ -126,13 +126,13 @@ def instructions(command: Command, keymap: Mapping[str, str]) -> str:
     return f"{action[0].upper()}{action[1:]}"
 
 
-def _changes_location(shown: Shown, command: Command) -> bool:
+def _changes_location(shown: ConsoleContext, command: Command) -> bool:
     """Return whether the command would navigate away from the current location.
 
     The target can be another screen, another sort order of a list, or another subject on a screen with a
     picker.
     """
-    place, here = leads_to(shown, command), shown.page_stack.here
+    place, here = target_location(shown, command), shown.page_stack.here
     is_choosing = here.subject is None and SCREENS[here.screen].choice
     if place is not None and (is_choosing or (command.name in SCREENS and SCREENS[command.name].choice)):
         return place != here

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.rates.keys import BytesRate, Method
+from ktui.adapters.rates.keys import BytesRate, RateMethod
 from ktui.tui.text.formats import UNKNOWN, size
-from ktui.widgets.text.cells import Cell, Run, Tone
+from ktui.widgets.text.cells import Cell, TextRun, Tone
 
 ESTIMATED: Final = " est."
 
@@ -17,17 +17,17 @@ def bytes_cell(told: BytesRate | None) -> Cell:
     Rates from the brokers' own counters and known zeros have no `est.` suffix.
     """
     if told is None:
-        return Run(UNKNOWN, Tone.MUTED)
+        return TextRun(UNKNOWN, Tone.MUTED)
     if not told.per_s:
-        return Run("0", Tone.MUTED)
-    number = Run(size(round(told.per_s)))
-    return (number, Run(ESTIMATED, Tone.MUTED)) if told.method is Method.LOG_GROWTH else number
+        return TextRun("0", Tone.MUTED)
+    number = TextRun(size(round(told.per_s)))
+    return (number, TextRun(ESTIMATED, Tone.MUTED)) if told.method is RateMethod.LOG_GROWTH else number
 
 
-def bytes_words(told: BytesRate | None) -> str:
+def format_byte_rate(told: BytesRate | None) -> str:
     """Format a byte rate as text, such as `1.9 MiB/s est.`, or return an empty string if it is unknown or zero."""
     if told is None or not told.per_s:
         return ""
     text = size(round(told.per_s))
     unit = f"{text[:-1]} {text[-1]}iB/s" if text[-1].isalpha() else f"{text} bytes/s"
-    return unit + (ESTIMATED if told.method is Method.LOG_GROWTH else "")
+    return unit + (ESTIMATED if told.method is RateMethod.LOG_GROWTH else "")

@@ -2,27 +2,27 @@
 
 from __future__ import annotations
 
-from ktui.adapters.groups.model import EMPTY_STATES, GroupDetail, GroupListed
+from ktui.adapters.groups.model import EMPTY_STATES, GroupDetail, GroupListing
 from ktui.tui.cells.lag_cells import READING
 from ktui.tui.text.formats import UNKNOWN, number
 from ktui.tui.text.sanitise import safe
-from ktui.widgets.text.cells import Run, Tone
+from ktui.widgets.text.cells import TextRun, Tone
 
 
-def state_of(group: GroupListed, detail: GroupDetail | None) -> str | None:
+def group_state(group: GroupListing, detail: GroupDetail | None) -> str | None:
     """Return the group's state from the coordinator's description if available, or else from the group listing."""
     return group.state if detail is None or detail.seen is None else detail.seen.state
 
 
-def state_cell(state: str | None) -> Run:
+def state_cell(state: str | None) -> TextRun:
     """Format a group state as a cell, highlighted unless the group is stable or empty."""
     if state is None:
-        return Run(UNKNOWN, Tone.MUTED)
+        return TextRun(UNKNOWN, Tone.MUTED)
     is_settled = state == "Stable" or state in EMPTY_STATES
-    return Run(safe(state), Tone.MUTED if is_settled else Tone.WARN)
+    return TextRun(safe(state), Tone.MUTED if is_settled else Tone.WARN)
 
 
-def type_word(group: GroupListed) -> str:
+def group_type_label(group: GroupListing) -> str:
     """Return the group's type, or its protocol if it is a classic group that is not a consumer group."""
     if group.type is None:
         return UNKNOWN
@@ -31,10 +31,10 @@ def type_word(group: GroupListed) -> str:
     return group.type.value
 
 
-def members_cell(detail: GroupDetail | None) -> Run:
+def members_cell(detail: GroupDetail | None) -> TextRun:
     """Format a group's member count as a cell, with `…` while it loads and `?` if it is unknown."""
     if detail is None or (detail.seen is None and detail.reason is None):
-        return Run(READING, Tone.MUTED)
+        return TextRun(READING, Tone.MUTED)
     if detail.seen is None:
-        return Run(UNKNOWN, Tone.MUTED)
-    return Run(number(len(detail.seen.members)), Tone.NORMAL if detail.seen.members else Tone.MUTED)
+        return TextRun(UNKNOWN, Tone.MUTED)
+    return TextRun(number(len(detail.seen.members)), Tone.NORMAL if detail.seen.members else Tone.MUTED)

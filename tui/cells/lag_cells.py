@@ -5,15 +5,22 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.groups.judgement import has_members
-from ktui.adapters.groups.model import LATE_S, PAST_STEPS, GroupDetail, GroupPart, LagStatus, Past
+from ktui.adapters.groups.model import (
+    NORMAL_TIME_LAG_S,
+    PAST_STEPS,
+    GroupDetail,
+    GroupPartition,
+    LagStatus,
+    LagTimeline,
+)
 from ktui.tui.text.formats import UNKNOWN, age, number, rate
-from ktui.widgets.charts.sparklines import Values, coloured, spark
-from ktui.widgets.text.cells import Cell, Run, Tone
+from ktui.widgets.charts.sparklines import Values, colour_sparkline, render_sparkline
+from ktui.widgets.text.cells import Cell, TextRun, Tone
 
 READING: Final = "…"
 """The placeholder for a value that is still loading or has not been observed for long enough."""
 NONE: Final = "-"
-STANDS_STILL: Final = 0.05
+STEADY_THRESHOLD: Final = 0.05
 """The rate in records per second below which lag counts as neither growing nor shrinking."""
 HELD_STEPS: Final = 9
 """The number of steps for which a lag sample is carried forward. Groups that are not visible are polled once
@@ -43,36 +50,36 @@ LATE: Final = "lagging"
 NO_MEMBERS: Final = "no members"
 
 
-def lag_cell(detail: GroupDetail | None) -> Run:
+def lag_cell(detail: GroupDetail | None) -> TextRun:
     """Format a group's total lag as a cell, with `-` if nothing was committed and `?` if the lag is unknown."""
     if detail is None or (detail.parts is None and detail.reason is None):
-        return Run(READING, Tone.MUTED)
+        return TextRun(READING, Tone.MUTED)
     if detail.parts is None or detail.is_partial:
-        return Run(UNKNOWN, Tone.MUTED)
+        return TextRun(UNKNOWN, Tone.MUTED)
     if not any(part.committed is not None for part in detail.parts):
-        return Run(NONE, Tone.MUTED)
+        return TextRun(NONE, Tone.MUTED)
     return _format_lag(detail.lag)
 
 
-def part_lag_cell(part: GroupPart) -> Run:
+def part_lag_cell(part: GroupPartition) -> TextRun:
     """Format one partition's lag as a cell, or a placeholder if it has no committed offset."""
     return committed_cell(part) if part.committed is None else _format_lag(part.lag)
 
 
-def committed_cell(part: GroupPart) -> Run:
+def committed_cell(part: GroupPartition) -> TextRun:
     """Format a partition's committed offset as a cell, with `-` if nothing was committed and `?` if it is hidden."""
     placeholder = UNKNOWN if part.is_hidden else NONE
-    return Run(placeholder if part.committed is None else number(part.committed), Tone.MUTED)
+    return TextRun(placeholder if part.committed is None else number(part.committed), Tone.MUTED)
 
 
-def _format_lag(lag: int | None) -> Run:
+def _format_lag(lag: int | None) -> TextRun:
     """Format a lag value as a cell, muted if it is zero or unknown."""
-    return Run(number(lag), Tone.MUTED if not lag else Tone.NORMAL)
+    return TextRun(number(lag), Tone.MUTED if not lag else Tone.NORMAL)
 
 
-def is_late(seen: GroupDetail | GroupPart) -> bool:
+def is_late(seen: GroupDetail | GroupPartition) -> bool:
     """Return whether the first unread record is older than the interval between two commits."""
-    return seen.behind_s is not None and seen.behind_s >= LATE_S
+    return seen.behind_s is not None and seen.behind_s >= NORMAL_TIME_LAG_S
 
 
 def is_behind(detail: GroupDetail) -> bool:
@@ -83,102 +90,106 @@ def is_behind(detail: GroupDetail) -> bool:
     return detail.status not in (None, LagStatus.OK) or is_late(detail) or bool(detail.lost)
 
 
-def keeps_up(detail: GroupDetail) -> bool:
+def is_keeping_up(detail: GroupDetail) -> bool:
     """Return whether there is evidence that the group has members and is not late."""
     is_fresh = not detail.lag or (detail.behind_s is not None and not is_late(detail))
     return detail.status is LagStatus.OK and is_fresh and not detail.lost and has_members(detail)
 
 
-def behind_cell(seen: GroupDetail | GroupPart | None) -> Run:
+def time_lag_cell(seen: GroupDetail | GroupPartition | None) -> TextRun:
     """Format the age of the first unread record as a cell, with `?` if that record exists but its age is unknown."""
     if isinstance(seen, GroupDetail) and seen.is_partial:
-        return Run(UNKNOWN, Tone.MUTED)
+        return TextRun(UNKNOWN, Tone.MUTED)
     if seen is None or (isinstance(seen, GroupDetail) and seen.parts == ()):
-        return Run("", Tone.MUTED)
+        return TextRun("", Tone.MUTED)
     if seen.behind_s is None:
         has_lag_data = seen.lag is not None or seen.status is LagStatus.BEYOND_END
-        return Run(UNKNOWN if has_lag_data else "", Tone.MUTED)
+        return TextRun(UNKNOWN if has_lag_data else "", Tone.MUTED)
     text = "<1s" if 0 < seen.behind_s < 1 else age(seen.behind_s)
     text += "+" if seen.is_behind_at_least else ""
-    return Run(text, Tone.NORMAL if is_late(seen) else Tone.MUTED)
+    return TextRun(text, Tone.NORMAL if is_late(seen) else Tone.MUTED)
 
 
-def trend_cell(trend: float | None, lag: int | None) -> Run:
+def trend_cell(trend: float | None, lag: int | None) -> TextRun:
     """Format the rate at which lag changes as a cell: `+12/s` if it grows, `-3.4/s` if it shrinks."""
     if lag is None or trend is None:
-        return Run(READING if lag is not None else "", Tone.MUTED)
-    if abs(trend) < STANDS_STILL:
-        return Run("0", Tone.MUTED)
-    return Run(f"{'+' if trend > 0 else '-'}{rate(abs(trend))}/s", Tone.WARN if trend > 0 else Tone.MUTED)
+        return TextRun(READING if lag is not None else "", Tone.MUTED)
+    if abs(trend) < STEADY_THRESHOLD:
+        return TextRun("0", Tone.MUTED)
+    return TextRun(f"{'+' if trend > 0 else '-'}{rate(abs(trend))}/s", Tone.WARN if trend > 0 else Tone.MUTED)
 
 
-def pace_cells(detail: GroupDetail | None) -> tuple[Run, Run]:
+def pace_cells(detail: GroupDetail | None) -> tuple[TextRun, TextRun]:
     """Return the cells for a group's consume rate and the produce rate of its partitions, per second.
 
     The cells are blank if nothing was committed.
     """
     pace = None if detail is None else detail.pace
     if pace is None:
-        unknown = Run(READING if detail is not None and detail.lag is not None else "", Tone.MUTED)
+        unknown = TextRun(READING if detail is not None and detail.lag is not None else "", Tone.MUTED)
         return unknown, unknown
     read, written = (
-        Run(f"{rate(per_second)}/s" if per_second else "0", Tone.NORMAL if per_second else Tone.MUTED)
+        TextRun(f"{rate(per_second)}/s" if per_second else "0", Tone.NORMAL if per_second else Tone.MUTED)
         for per_second in pace
     )
     return read, written
 
 
-def catch_up_cell(detail: GroupDetail | None) -> Run:
+def catch_up_cell(detail: GroupDetail | None) -> TextRun:
     """Format the estimated time until the lag reaches zero as a cell.
 
     The cell shows `never` while the lag grows, and `-` while it is steady or the group is keeping up.
     """
     if detail is None or not detail.lag:
-        return Run("", Tone.MUTED)
+        return TextRun("", Tone.MUTED)
     trend, seconds = detail.trend, detail.catch_up_s
     if trend is None:
-        return Run(READING, Tone.MUTED)
-    if abs(trend) < STANDS_STILL or seconds is None:
+        return TextRun(READING, Tone.MUTED)
+    if abs(trend) < STEADY_THRESHOLD or seconds is None:
         # The lag of a healthy group goes up and down between commits.
         is_ok = detail.status is LagStatus.OK and not is_late(detail)
-        return Run("never", Tone.WARN) if trend >= STANDS_STILL and not is_ok else Run(NONE, Tone.MUTED)
-    return Run(age(seconds), Tone.MUTED)
+        return (
+            TextRun("never", Tone.WARN)
+            if trend >= STEADY_THRESHOLD and not is_ok
+            else TextRun(NONE, Tone.MUTED)
+        )
+    return TextRun(age(seconds), Tone.MUTED)
 
 
-def status_cell(seen: GroupDetail | GroupPart | None, *, is_empty: bool = False) -> Run:
+def status_cell(seen: GroupDetail | GroupPartition | None, *, is_empty: bool = False) -> TextRun:
     """Format the lag status of a group or partition as a cell, such as `keeping up` or `STUCK`.
 
     For a partition, `is_empty` says whether its group has no members.
     """
     status = None if seen is None else seen.status
     if seen is None or (status is None and seen.lag is None):
-        return Run("", Tone.MUTED)
+        return TextRun("", Tone.MUTED)
     if status is None:
-        return Run(LATE, Tone.WARN) if is_late(seen) else Run(READING, Tone.MUTED)
+        return TextRun(LATE, Tone.WARN) if is_late(seen) else TextRun(READING, Tone.MUTED)
     if status is LagStatus.OK and is_late(seen):
-        return Run(CATCHES_UP if (seen.trend or 0) < 0 else LATE, Tone.NORMAL)
+        return TextRun(CATCHES_UP if (seen.trend or 0) < 0 else LATE, Tone.NORMAL)
     if status is LagStatus.OK:
         if seen.lost:
-            return Run("RECORDS LOST", Tone.BAD)
+            return TextRun("RECORDS LOST", Tone.BAD)
         if is_empty or (isinstance(seen, GroupDetail) and not has_members(seen)):
-            return Run(NO_MEMBERS, Tone.MUTED)
+            return TextRun(NO_MEMBERS, Tone.MUTED)
         if seen.lag and seen.behind_s is None:
             # The lag dipped, but the group may still be hours behind.
-            return Run(CATCHES_UP if (seen.trend or 0) < 0 else READING, Tone.MUTED)
-    return Run(STATUS_WORDS[status], STATUS_TONE[status])
+            return TextRun(CATCHES_UP if (seen.trend or 0) < 0 else READING, Tone.MUTED)
+    return TextRun(STATUS_WORDS[status], STATUS_TONE[status])
 
 
-def past_cell(past: Past, width: int) -> Cell:
+def lag_history_cell(past: LagTimeline, width: int) -> Cell:
     """Render the last ten minutes of lag as a sparkline cell, which is blank until there are two samples."""
     if len(past) < 2 or width <= 0:
-        return Run("", Tone.MUTED)
+        return TextRun("", Tone.MUTED)
     (first, _), (newest, _) = past[0], past[-1]
     values = _resample_lag(past)
     used_width = max(1, width * (newest - first + 1) // PAST_STEPS)
-    return coloured(spark(values, used_width).rjust(width))
+    return colour_sparkline(render_sparkline(values, used_width).rjust(width))
 
 
-def _resample_lag(history: Past) -> Values:
+def _resample_lag(history: LagTimeline) -> Values:
     """Return one lag value per step, carrying each sample forward for a limited time and using None for longer gaps."""
     known = dict(history)
     values: list[float | None] = []

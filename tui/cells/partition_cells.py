@@ -14,8 +14,8 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.text.formats import UNKNOWN, ids
-from ktui.tui.text.words import CLASS_TONE, CLASS_WORD, NOT_LOADED_WORD
-from ktui.widgets.text.cells import Cell, Run, Tone
+from ktui.tui.text.words import CLASS_TONE, NOT_LOADED_LABEL, PARTITION_CLASS_LABELS
+from ktui.widgets.text.cells import Cell, TextRun, Tone
 
 GONE = "✕"
 """The suffix for an out-of-sync replica whose broker is not up."""
@@ -85,13 +85,13 @@ def changed_parts(before: Partition, now: Partition) -> frozenset[ChangedPart]:
     )
 
 
-def leader_cell(partition: Partition, changed: frozenset[ChangedPart] = frozenset()) -> Run:
+def leader_cell(partition: Partition, changed: frozenset[ChangedPart] = frozenset()) -> TextRun:
     """Format a partition's leader ID as a cell, highlighted if it changed recently or there is no leader."""
     if not partition.is_loaded:
-        return Run(UNKNOWN, Tone.MUTED)
+        return TextRun(UNKNOWN, Tone.MUTED)
     if partition.leader == NO_LEADER:
-        return Run("none", Tone.BAD)
-    return Run(str(partition.leader), Tone.CHANGED if ChangedPart.LEADER in changed else Tone.NORMAL)
+        return TextRun("none", Tone.BAD)
+    return TextRun(str(partition.leader), Tone.CHANGED if ChangedPart.LEADER in changed else Tone.NORMAL)
 
 
 def replicas_cell(partition: Partition, states: BrokerStates) -> Cell:
@@ -99,54 +99,54 @@ def replicas_cell(partition: Partition, states: BrokerStates) -> Cell:
     marked.
     """
     if not partition.is_loaded or not partition.replicas:
-        return Run(UNKNOWN, Tone.MUTED)
-    runs: list[Run] = []
+        return TextRun(UNKNOWN, Tone.MUTED)
+    runs: list[TextRun] = []
     for position, broker in enumerate(partition.replicas):
         gap = " " if position else ""
         if broker in partition.isr:
-            runs.append(Run(f"{gap}{broker}", Tone.MUTED))
+            runs.append(TextRun(f"{gap}{broker}", Tone.MUTED))
         elif states.is_down(broker):
-            runs.append(Run(f"{gap}{broker}{GONE}", Tone.BAD))
+            runs.append(TextRun(f"{gap}{broker}{GONE}", Tone.BAD))
         else:
-            runs.append(Run(f"{gap}{broker}{LAGS}", Tone.WARN))
+            runs.append(TextRun(f"{gap}{broker}{LAGS}", Tone.WARN))
     return tuple(runs)
 
 
-def isr_cell(partition: Partition, changed: frozenset[ChangedPart] = frozenset()) -> Run:
+def isr_cell(partition: Partition, changed: frozenset[ChangedPart] = frozenset()) -> TextRun:
     """Format the number of in-sync replicas out of all replicas as a cell, such as `2/3`."""
     if not partition.is_loaded or not partition.replicas:
-        return Run(UNKNOWN, Tone.MUTED)
+        return TextRun(UNKNOWN, Tone.MUTED)
     short = len(partition.isr) < len(partition.replicas)
     tone = Tone.WARN if short else Tone.MUTED
     text = f"{len(partition.isr)}/{len(partition.replicas)}"
-    return Run(text, Tone.CHANGED if ChangedPart.ISR in changed else tone)
+    return TextRun(text, Tone.CHANGED if ChangedPart.ISR in changed else tone)
 
 
-def epoch_cell(partition: Partition) -> Run:
+def epoch_cell(partition: Partition) -> TextRun:
     """Format a partition's leader epoch as a cell, with `?` if it is unknown."""
     if not partition.is_loaded or partition.leader_epoch < 0:
-        return Run(UNKNOWN, Tone.MUTED)
-    return Run(str(partition.leader_epoch), Tone.MUTED)
+        return TextRun(UNKNOWN, Tone.MUTED)
+    return TextRun(str(partition.leader_epoch), Tone.MUTED)
 
 
-def min_isr_cell(topic: Topic) -> Run:
+def min_isr_cell(topic: Topic) -> TextRun:
     """Format a topic's min ISR as a cell, with `?` if it is unknown."""
-    return Run(UNKNOWN if topic.settings.min_isr is None else str(topic.settings.min_isr), Tone.MUTED)
+    return TextRun(UNKNOWN if topic.settings.min_isr is None else str(topic.settings.min_isr), Tone.MUTED)
 
 
-def health_cell(topic: Topic, partition: Partition) -> Run:
+def health_cell(topic: Topic, partition: Partition) -> TextRun:
     """Format a partition's health class as a cell, or show that it is being deleted, loaded or reassigned."""
     if topic.is_deleting:
-        return Run("being deleted", Tone.WARN)
+        return TextRun("being deleted", Tone.WARN)
     if not partition.is_loaded:
-        return Run(NOT_LOADED_WORD, Tone.MUTED)
+        return TextRun(NOT_LOADED_LABEL, Tone.MUTED)
     partition_class = topic.class_of(partition)
     if partition_class is PartitionClass.OK and partition.index in topic.moving:
-        return Run("reassigning", Tone.MUTED)
-    return Run(CLASS_WORD[partition_class], CLASS_TONE[partition_class])
+        return TextRun("reassigning", Tone.MUTED)
+    return TextRun(PARTITION_CLASS_LABELS[partition_class], CLASS_TONE[partition_class])
 
 
-def blame(partition: Partition, which: PartitionClass, states: BrokerStates, topic: str = "") -> str:
+def describe_cause(partition: Partition, which: PartitionClass, states: BrokerStates, topic: str = "") -> str:
     """Describe which brokers are down or lagging, or which must return to bring an offline partition back."""
     if which is PartitionClass.OFFLINE:
         return _describe_needed_brokers(partition, states, topic)
@@ -160,10 +160,12 @@ def blame(partition: Partition, which: PartitionClass, states: BrokerStates, top
     return f"{_format_brokers(down)} down" if down else f"{_format_brokers(lagging)} lagging"
 
 
-def consequence(partition: Partition, which: PartitionClass, states: BrokerStates, topic: str = "") -> str:
+def describe_impact(
+    partition: Partition, which: PartitionClass, states: BrokerStates, topic: str = ""
+) -> str:
     """Describe what a partition's health class means for clients now or after the next failure."""
     if which is PartitionClass.OFFLINE:
-        return blame(partition, which, states, topic)
+        return describe_cause(partition, which, states, topic)
     if which is PartitionClass.UNDER_MIN_ISR:
         return "acks=all writes rejected"
     if which is PartitionClass.AT_MIN_ISR:

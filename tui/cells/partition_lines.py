@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from ktui.adapters.cluster.health import SEVERITY, PartitionClass
+from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic
-from ktui.tui.cells.partition_cells import BrokerStates, consequence, isr_cell, leader_cell, replicas_cell
+from ktui.tui.cells.partition_cells import BrokerStates, describe_impact, isr_cell, leader_cell, replicas_cell
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import CLASS_TONE, class_run
-from ktui.widgets.text.cells import Cell, Line, Run, Tone, as_line
+from ktui.tui.text.words import CLASS_TONE, partition_class_text
+from ktui.widgets.text.cells import Cell, Line, TextRun, Tone, as_line
 from ktui.widgets.text.fitting import fit_line
 
 WIDE: Final = 110
-_INDENT: Final = Run("   ")
+_INDENT: Final = TextRun("   ")
 
 
 class _Column(NamedTuple):
@@ -54,7 +54,7 @@ def partition_lines(
     """
     ranked = sorted(
         (
-            (SEVERITY.index(_partition_class(topic, index)), topic.name, index, topic)
+            (CLASSES_WORST_FIRST.index(_partition_class(topic, index)), topic.name, index, topic)
             for topic, index in found
         ),
         key=lambda entry: entry[:3],
@@ -70,7 +70,7 @@ def partition_lines(
     ]
     remaining = max(len(ranked), of) - len(shown)
     return (
-        (*lines, (_INDENT, Run(f"and {'over ' * is_cut}{number(remaining)} more", Tone.MUTED)))
+        (*lines, (_INDENT, TextRun(f"and {'over ' * is_cut}{number(remaining)} more", Tone.MUTED)))
         if remaining > 0
         else lines
     )
@@ -83,25 +83,25 @@ def _partition_class(topic: Topic, index: int) -> PartitionClass:
 
 def _header_line(width: int) -> Line:
     """Return the line of column titles for this width."""
-    titles = _lay_out_row([Run(column.title, Tone.MUTED) for column in _COLUMNS], width)
-    return (*titles, Run("IMPACT", Tone.MUTED))
+    titles = _lay_out_row([TextRun(column.title, Tone.MUTED) for column in _COLUMNS], width)
+    return (*titles, TextRun("IMPACT", Tone.MUTED))
 
 
 def _partition_line(topic: Topic, index: int, states: BrokerStates, width: int, impact: str | None) -> Line:
     """Format one partition's name, leader, replicas, ISR, state and impact as a line."""
     partition, partition_class = partition_at(topic.table, index), _partition_class(topic, index)
     cells = (
-        Run(f"{safe(topic.name)}-{index}"),
+        TextRun(f"{safe(topic.name)}-{index}"),
         leader_cell(partition),
         replicas_cell(partition, states),
         isr_cell(partition),
-        class_run(partition_class),
+        partition_class_text(partition_class),
     )
     tone = Tone.NORMAL if width >= WIDE else CLASS_TONE[partition_class]
     fallback = "in sync" if partition.replicas else "replicas unknown"
     return (
         *_lay_out_row(cells, width),
-        Run(impact or consequence(partition, partition_class, states, topic.name) or fallback, tone),
+        TextRun(impact or describe_impact(partition, partition_class, states, topic.name) or fallback, tone),
     )
 
 
@@ -111,5 +111,5 @@ def _lay_out_row(cells: Sequence[Cell], width: int) -> Line:
     for cell, column in zip(cells, _COLUMNS, strict=True):
         column_width = column.width if width >= WIDE else column.narrow
         if column_width:
-            runs += [*fit_line(as_line(cell), column_width - 1), Run(" ")]
+            runs += [*fit_line(as_line(cell), column_width - 1), TextRun(" ")]
     return tuple(runs)

@@ -6,17 +6,17 @@ from collections.abc import Iterable
 from itertools import dropwhile
 from typing import Final
 
-from ktui.adapters.rates.keys import Key, Whole
-from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
+from ktui.adapters.rates.keys import ClusterKey, RateKey
+from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
 from ktui.tui.text.formats import rate
 from ktui.widgets.charts.sparklines import Values, peak, rate_cell, rate_column
-from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Run, Tone
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
 
 NUMBER_WIDTH: Final = 6
 RATE: Final = "rate"
 """The key of the message rate column."""
-BUSIEST_LOOKED_AT: Final = 10
+SHARED_SCALE_TOPICS: Final = 10
 """The number of busiest topics that determine the shared sparkline scale."""
 
 
@@ -40,50 +40,53 @@ OF_PARTITIONS: Final = SparkWidths(0, 8, 12)
 
 
 @frozen
-class RateLook:
+class RateRenderer:
     """A renderer that turns the current rates into cells with a number and a sparkline."""
 
-    rates: RatesView = EMPTY_VIEW
+    rates: RatesSnapshot = EMPTY_RATES
     spark_width: int = 0
     """The sparkline width, or 0 to show only the number."""
     top: float | None = None
     """The value of a full-height bar, or None to scale each row to its own peak."""
-    ordered_by: RatesView | None = None
+    ordered_by: RatesSnapshot | None = None
     """The rates that the rows were sorted by, which supply the displayed numbers. If None, the current rates
     are used.
     """
 
-    def cell(self, key: Key) -> Cell:
+    def cell(self, key: RateKey) -> Cell:
         """Render the rate and sparkline for a key as a cell that matches the width of the rate column."""
         value = (self.ordered_by or self.rates).per_s(key)
         tone = Tone.NORMAL if value else Tone.MUTED
         if not self.spark_width:
-            return Run(rate(value), tone)
-        values = samples(self.rates, key, self.spark_width)
+            return TextRun(rate(value), tone)
+        values = sparkline_samples(self.rates, key, self.spark_width)
         if not any(values):
             values = ()  # A flat line at zero adds nothing to the number.
         return rate_cell(
             rate(value), values, self.spark_width, top=self.top, number_width=NUMBER_WIDTH, tone=tone
         )
 
-    def blank(self) -> Run:
+    def blank(self) -> TextRun:
         """Return the empty cell for a row whose resource no longer exists."""
-        return Run("", Tone.MUTED)
+        return TextRun("", Tone.MUTED)
 
 
-def samples(rates: RatesView, key: Key, count: int) -> Values:
+def sparkline_samples(rates: RatesSnapshot, key: RateKey, count: int) -> Values:
     """Return up to `count` of the newest rate samples, without leading unknown values."""
     return tuple(dropwhile(lambda value: value is None, rates.spark(key, count)))
 
 
-def common_top(rates: RatesView, keys: Iterable[Key], spark_width: int) -> float | None:
+def shared_scale_max(rates: RatesSnapshot, keys: Iterable[RateKey], spark_width: int) -> float | None:
     """Return the highest sparkline value across the keys, or None if all are idle or sparklines are off."""
     if not spark_width:
         return None
-    return max((peak(samples(rates, key, spark_width), spark_width) for key in keys), default=0.0) or None
+    return (
+        max((peak(sparkline_samples(rates, key, spark_width), spark_width) for key in keys), default=0.0)
+        or None
+    )
 
 
-def column(spark_width: int, rank: int = 0) -> ColumnSpec:
+def message_rate_column(spark_width: int, rank: int = 0) -> ColumnSpec:
     """Return the specification of the messages-per-second column, with space for a sparkline if one is shown."""
     if not spark_width:
         return ColumnSpec(RATE, "MSG/S", NUMBER_WIDTH, Align.RIGHT, rank=rank)
@@ -95,7 +98,7 @@ def bytes_column(rank: int) -> ColumnSpec:
     return ColumnSpec("bytes", "BYTES/S", 11, Align.RIGHT, rank=rank)
 
 
-def rates_order(rates: RatesView, key: str | int | Whole) -> int:
+def rate_sort_key(rates: RatesSnapshot, key: str | int | ClusterKey) -> int:
     """Return a sort key that puts the busiest first and unknown rates after idle ones."""
     value = rates.per_s(key)
     return 1 if value is None else -round(1_000 * value)

@@ -10,20 +10,20 @@ from typing import TYPE_CHECKING, Any, Final
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
 from ktui.aliases import method_aliases
-from ktui.tui.cli.exits import failed_unexpectedly
-from ktui.tui.cli.target import NO_ADDRESS, OF_ONE_CLUSTER, is_typed, target_of
+from ktui.tui.cli.exits import report_internal_error
+from ktui.tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, is_on_command_line, target_from_options
 from ktui.tui.profiles.config import Config, read_config
 from ktui.tui.tty import terminal
 
 if TYPE_CHECKING:
     from ktui.adapters.live.feed import Feed
-    from ktui.tui.cli.choose_cluster import Ask
-    from ktui.tui.clusters.app import ListPlace, Next
+    from ktui.tui.cli.choose_cluster import ClusterPicker
+    from ktui.tui.clusters.app import ClusterListState, NextAction
     from ktui.tui.clusters.known import KnownClusters
     from ktui.tui.clusters.watched import WatchedCluster
 
 _PROFILE_OVERRIDES: Final = (
-    *OF_ONE_CLUSTER,
+    *NO_CLUSTER_OPTIONS,
     "command_config",
     "controller_command_config",
     "zk_config",
@@ -39,23 +39,23 @@ _PROFILE_OVERRIDES: Final = (
     opened="mark_opened",
     running="stoppable_for",
 )
-class AllClusters:
+class ClusterSwitcher:
     """A coordinator that shows the cluster list between consoles and hands feeds over to them.
 
     Nothing is loaded and no other cluster is queried until the list is needed.
     """
 
-    def __init__(self, given: dict[str, Any], ask: Ask) -> None:
+    def __init__(self, given: dict[str, Any], ask: ClusterPicker) -> None:
         """Store the console's options (`given`) and `ask`, the simple cluster picker that needs no cluster list."""
         self._options = given
         self._picker = ask
         self._known: KnownClusters | None = None
-        self._list_position: ListPlace | None = None
+        self._list_position: ClusterListState | None = None
         self._open: WatchedCluster | None = None
         self._previous: WatchedCluster | None = None
         self._has_options = any(given.get(name) not in (None, False, "") for name in _PROFILE_OVERRIDES)
         """True if command-line options apply to the first cluster only, and no cluster has been opened yet."""
-        self._has_options |= given["live_log"] is False or is_typed("timeout_s")
+        self._has_options |= given["live_log"] is False or is_on_command_line("timeout_s")
         """Whether some were typed that count for the first cluster only, and no other was opened yet."""
 
     def choose_first(self) -> ConnectionConfig:
@@ -121,7 +121,7 @@ class AllClusters:
     ) -> ConnectionConfig:
         """Show the cluster list until the user picks a cluster. Exits the process if the user quits."""
         terminal.prepare()
-        terminal.favour_the_screen()
+        terminal.tune_for_responsiveness()
         known = self._known_clusters(config)
         known.apply_config(config)
         while True:
@@ -136,35 +136,35 @@ class AllClusters:
             except ConfigError as error:
                 message = str(error)
 
-    def _run_list_app(self, known: KnownClusters, *, has_way_back: bool, message: str) -> Next:
+    def _run_list_app(self, known: KnownClusters, *, has_way_back: bool, message: str) -> NextAction:
         """Run the cluster list and return the action that the user chose. Exits the process on quit or crash."""
-        from ktui.tui.clusters.app import ClustersApp, ListPlace
-        from ktui.tui.look.themes import look_of
-        from ktui.tui.text.times import Times
+        from ktui.tui.clusters.app import ClusterListState, ClustersApp
+        from ktui.tui.look.themes import resolve_appearance
+        from ktui.tui.text.times import TimeFormatter
 
-        self._list_position = self._list_position or ListPlace(
-            Times(bool(self._options.get("utc")) or known.config.uses_utc)
+        self._list_position = self._list_position or ClusterListState(
+            TimeFormatter(bool(self._options.get("utc")) or known.config.uses_utc)
         )
-        look = look_of(known.config)
+        look = resolve_appearance(known.config)
         app = ClustersApp(known, self._list_position, look=look, has_way_back=has_way_back, sentence=message)
         action = app.run()
         if app.failure is not None:
-            terminal.leave(failed_unexpectedly(app.failure), known)
+            terminal.leave(report_internal_error(app.failure), known)
         if action is None:
             terminal.leave(app.return_code or 0, known)
         return action
 
     def _perform_action(
-        self, action: Next, known: KnownClusters, current: ConnectionConfig | None
+        self, action: NextAction, known: KnownClusters, current: ConnectionConfig | None
     ) -> ConnectionConfig | None:
         """Perform an action from the cluster list. Return the cluster to open, or None to show the list again."""
-        from ktui.tui.cli.choose_cluster import choose_besides
-        from ktui.tui.clusters.app import ChooseOther, EditProfile, OpenCluster
+        from ktui.tui.cli.choose_cluster import choose_other_target
+        from ktui.tui.clusters.app import ChooseOther, EditProfile, OpenConsole
         from ktui.tui.connect.choices import UseTarget
         from ktui.tui.profiles.editing import edit_profile
 
         match action:
-            case OpenCluster(name=name):
+            case OpenConsole(name=name):
                 return self._cluster_target(known.by_name[name])
             case EditProfile(name=name):
                 edit_profile(known.config.path, name)
@@ -175,7 +175,7 @@ class AllClusters:
                 if self._list_position is not None:
                     self._list_position.chosen, self._list_position.filter = target.name, ""
             case ChooseOther():
-                chosen = choose_besides(self._effective_options())
+                chosen = choose_other_target(self._effective_options())
                 known.apply_config(_read_valid_config())
                 return chosen
             case _:
@@ -196,7 +196,7 @@ class AllClusters:
 
     def _effective_options(self) -> dict[str, Any]:
         """Return the command-line options, without those for the first cluster once they no longer apply."""
-        return self._options if self._has_options else {**self._options, **OF_ONE_CLUSTER}
+        return self._options if self._has_options else {**self._options, **NO_CLUSTER_OPTIONS}
 
     def _cluster_target(self, cluster: WatchedCluster) -> ConnectionConfig:
         """Return the target that the list uses for the cluster, or else reload its profile, which may prompt
@@ -209,7 +209,7 @@ class AllClusters:
         """Build and validate the target of the named profile. Raises ConfigError if it is invalid."""
         from ktui.adapters.live.connect import make_cluster
 
-        target = target_of({**self._effective_options(), **NO_ADDRESS, "profile": name})
+        target = target_from_options({**self._effective_options(), **NO_ADDRESS, "profile": name})
         # Fail here on an unusable file, so that the list shows the error instead of exiting.
         make_cluster(target)
         return target
@@ -217,10 +217,10 @@ class AllClusters:
 
 def _read_valid_config() -> Config:
     """Read `config.toml`. Raises ConfigError if the file or its theme is invalid."""
-    from ktui.tui.look.themes import look_of
+    from ktui.tui.look.themes import resolve_appearance
 
     config = read_config()
-    look_of(config)
+    resolve_appearance(config)
     return config
 
 

@@ -13,11 +13,11 @@ class Seconds(click.FloatRange):
     name = "duration"
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
-        from ktui.adapters.typed.durations import duration_ms
+        from ktui.adapters.typed.durations import parse_duration_ms
 
         if _has_unit(value):
             try:
-                value = duration_ms(value) / 1000
+                value = parse_duration_ms(value) / 1000
             except ValueError as error:
                 self.fail(f"{value!r} is not a valid duration: {error}, or a number of seconds", param, ctx)
         seconds: float = super().convert(value, param, ctx)
@@ -30,11 +30,11 @@ class Bytes(click.IntRange):
     name = "size"
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> int:
-        from ktui.adapters.typed.sizes import size_bytes
+        from ktui.adapters.typed.sizes import parse_size_bytes
 
         if _has_unit(value):
             try:
-                value = size_bytes(value)
+                value = parse_size_bytes(value)
             except ValueError as error:
                 self.fail(f"{value!r} is not a valid size: {error}", param, ctx)
         size: int = super().convert(value, param, ctx)

@@ -9,8 +9,8 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.tui.cli.exits import failed_unexpectedly, leave
-from ktui.tui.cli.target import NO_ADDRESS, OF_ONE_CLUSTER, route_of, target_of
+from ktui.tui.cli.exits import exit_process, report_internal_error
+from ktui.tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, parse_optional_tunnel, target_from_options
 from ktui.tui.connect.choices import Choice, ChoiceLine, KeepCluster, RunCommand, UseProfile, UseTarget
 from ktui.tui.profiles.config import Config, read_config
 from ktui.tui.text.sanitise import safe
@@ -25,7 +25,7 @@ _DEMO: Final = "replay a recorded incident"
 _COMMANDS: Final = {"sandbox": ("Start a sandbox", _SANDBOX), "demo": ("Play the demo", _DEMO)}
 
 
-def choose(given: Options, *, current: ConnectionConfig | None = None) -> ConnectionConfig:
+def choose_target(given: Options, *, current: ConnectionConfig | None = None) -> ConnectionConfig:
     """Show the cluster picker and return the chosen target.
 
     Exits the process if the user quits, and replaces the process if the user chooses the sandbox or the demo.
@@ -33,7 +33,7 @@ def choose(given: Options, *, current: ConnectionConfig | None = None) -> Connec
     return _resolve_choice(_run_picker(given, current), given, current)
 
 
-def choose_besides(given: Options) -> ConnectionConfig | None:
+def choose_other_target(given: Options) -> ConnectionConfig | None:
     """Show the cluster picker from the cluster list. Return the chosen target, or None to go back to the list."""
     choice = _run_picker(given, None, first=(ChoiceLine("Back", "to all clusters", KeepCluster()),))
     return None if isinstance(choice, KeepCluster) else _resolve_choice(choice, given, None)
@@ -45,28 +45,28 @@ def _run_picker(
     """Run the cluster picker and return the user's choice. Exits the process on quit or crash."""
     terminal.prepare()
     from ktui.tui.connect.app import ConnectApp
-    from ktui.tui.look.themes import look_of
+    from ktui.tui.look.themes import resolve_appearance
 
     config = read_config()
-    via = route_of(given["via"]) if current is None else None
+    via = parse_optional_tunnel(given["via"]) if current is None else None
     if via is not None:
         via.log_in()
     app = ConnectApp(
-        [*first, *entries(config, current)],
+        [*first, *picker_entries(config, current)],
         file=config.path,
         taken=frozenset(config.profiles),
-        look=look_of(config),
+        look=resolve_appearance(config),
         via=via,
     )
     choice = app.run()
     if app.failure is not None:
-        terminal.leave(failed_unexpectedly(app.failure))
+        terminal.leave(report_internal_error(app.failure))
     if choice is None:
-        leave(app.return_code or 0)
+        exit_process(app.return_code or 0)
     return choice
 
 
-def entries(config: Config, current: ConnectionConfig | None) -> Iterator[ChoiceLine]:
+def picker_entries(config: Config, current: ConnectionConfig | None) -> Iterator[ChoiceLine]:
     """Yield the picker's entries: the current cluster, the profiles, a new connection, the sandbox and the demo."""
     if current is not None:
         yield ChoiceLine("Back", f"to {safe(_target_name(current))}", KeepCluster())
@@ -94,7 +94,7 @@ def _describe_profile(profile: Profile) -> str:
 def _resolve_choice(choice: Choice, given: Options, current: ConnectionConfig | None) -> ConnectionConfig:
     """Return the target for a choice from the picker, or replace the process if the choice is another command."""
     if current is not None:
-        given = {**given, **OF_ONE_CLUSTER}
+        given = {**given, **NO_CLUSTER_OPTIONS}
     match choice:
         case UseTarget(target=target):
             return replace(
@@ -105,7 +105,7 @@ def _resolve_choice(choice: Choice, given: Options, current: ConnectionConfig | 
                 live_log=bool(given["live_log"]),
             )
         case UseProfile(name=name):
-            return target_of({**given, **NO_ADDRESS, "profile": name})
+            return target_from_options({**given, **NO_ADDRESS, "profile": name})
         case KeepCluster() if current is not None:
             return current
         case RunCommand(name=name):
@@ -113,5 +113,5 @@ def _resolve_choice(choice: Choice, given: Options, current: ConnectionConfig | 
     raise AssertionError(choice)
 
 
-Ask = Callable[[ConnectionConfig | None], ConnectionConfig]
+ClusterPicker = Callable[[ConnectionConfig | None], ConnectionConfig]
 """A function that takes the current cluster, if any, and returns the cluster that the user chose."""

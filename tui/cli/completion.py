@@ -8,14 +8,14 @@ import click
 from click.shell_completion import CompletionItem, get_completion_class
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.tui.cli.help_pages import Command
+from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.printing import print_lines
 
 VARIABLE: Final = "_KTUI_COMPLETE"
 SHELLS: Final = ("bash", "zsh", "fish")
 
 
-@click.command(cls=Command)
+@click.command(cls=CliCommand)
 @click.argument("shell", type=click.Choice(SHELLS))
 def completion(shell: str) -> None:
     """Print a shell completion script.

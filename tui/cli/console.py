@@ -8,46 +8,46 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
-from ktui.adapters.common.garbage import MANY, kept
-from ktui.tui.application.earlier import run_with_its_past
-from ktui.tui.cli.all_clusters import AllClusters
+from ktui.adapters.common.garbage import MIN_OBJECTS_TO_FREEZE, freeze_allocations
+from ktui.tui.application.earlier import run_with_replays
+from ktui.tui.cli.all_clusters import ClusterSwitcher
 from ktui.tui.cli.connect_option import with_connect
-from ktui.tui.cli.exits import Exit, complain, failed_unexpectedly
-from ktui.tui.cli.options import has_address, require_address, take_connection, target_from
+from ktui.tui.cli.exits import ExitCode, print_error, report_internal_error
+from ktui.tui.cli.options import has_address, pop_connection_options, prepare_target, require_address
 from ktui.tui.profiles.config import Config, read_config
 from ktui.tui.tty import terminal
-from ktui.tui.tty.charset import charset_for
+from ktui.tui.tty.charset import detect_charset
 from ktui.tui.tty.splash import first_frame
 
 if TYPE_CHECKING:
-    from ktui.adapters.changes.lock import Lock
+    from ktui.adapters.changes.lock import WriteLock
     from ktui.adapters.live.feed import Feed
-    from ktui.tui.cli.choose_cluster import Ask
+    from ktui.tui.cli.choose_cluster import ClusterPicker
     from ktui.tui.console.settings import ConsoleSettings
-    from ktui.tui.tty.own_app import OwnApp
+    from ktui.tui.tty.own_app import BaseApp
     from ktui.tui.tty.terminal import Stoppable
 
 
 def console(given: dict[str, Any]) -> int:
     """Run the console with the command-line options, prompting for a cluster if they specify no address."""
-    connection = take_connection(given)
-    target = target_from(connection)
+    connection = pop_connection_options(given)
+    target = prepare_target(connection)
 
     def ask(current: ConnectionConfig | None) -> ConnectionConfig:
         """Show the cluster picker and return the chosen target."""
-        from ktui.tui.cli.choose_cluster import choose
+        from ktui.tui.cli.choose_cluster import choose_target
 
-        return choose(connection, current=current)
+        return choose_target(connection, current=current)
 
-    switcher = None if terminal.is_served() else AllClusters({**given, **connection}, ask)
+    switcher = None if terminal.is_served() else ClusterSwitcher({**given, **connection}, ask)
     if not has_address(target):
-        if terminal.refusal() is not None:
+        if terminal.unsupported_terminal_reason() is not None:
             require_address(target)
         target = ask(None) if switcher is None else switcher.choose_first()
     if given.get("schema_registry"):
-        from ktui.adapters.records.decoding.schemas import checked_address
+        from ktui.adapters.records.decoding.schemas import validate_registry_url
 
-        target = replace(target, schema_registry=checked_address(given["schema_registry"]))
+        target = replace(target, schema_registry=validate_registry_url(given["schema_registry"]))
     return run_console(
         with_connect(target, given.get("connect")),
         screen=given.get("screen"),
@@ -66,11 +66,11 @@ def open_console(
     kafka_connect: str | None = None,
 ) -> int:
     """Run the console on a sandbox, given only its addresses, and return the exit code."""
-    target = target_of(bootstrap_servers, bootstrap_controllers, zookeeper)
+    target = target_from_addresses(bootstrap_servers, bootstrap_controllers, zookeeper)
     return run_console(with_connect(target, kafka_connect), name="sandbox")
 
 
-def target_of(
+def target_from_addresses(
     bootstrap_servers: str | None, bootstrap_controllers: str | None, zookeeper: str | None
 ) -> ConnectionConfig:
     """Build a connection config from addresses alone, without credentials."""
@@ -90,31 +90,34 @@ def run_console(
     screen: str | None = None,
     topic: str | None = None,
     is_utc: bool = False,
-    ask: Ask | None = None,
-    others: AllClusters | None = None,
+    ask: ClusterPicker | None = None,
+    others: ClusterSwitcher | None = None,
 ) -> int:
     """Run the console until the user quits.
 
     To switch clusters, the console shows the cluster list of `others`, or else calls `ask`. Textual is imported
     only here, after all validation has passed.
     """
-    if (refusal := terminal.refusal()) is not None:
-        complain(refusal)
-        return Exit.NO_CONNECTION
+    if (refusal := terminal.unsupported_terminal_reason()) is not None:
+        print_error(refusal)
+        return ExitCode.NO_CONNECTION
     config = read_config()
     terminal.prepare()
-    terminal.favour_the_screen()
+    terminal.tune_for_responsiveness()
     while True:
-        display_name = name or target.name or address_of(target)
+        display_name = name or target.name or primary_address(target)
         if target.via is not None and not terminal.is_served():  # a browser visitor cannot be prompted
             target.via.log_in()
         is_topic_list = screen == "topics" and topic is None
-        with first_frame(display_name, "connecting…", charset_for(config.wants_ascii)), kept(MANY):
+        with (
+            first_frame(display_name, "connecting…", detect_charset(config.wants_ascii)),
+            freeze_allocations(MIN_OBJECTS_TO_FREEZE),
+        ):
             feed = (others and others.existing_feed(target)) or _start_feed(
                 target, display_name, config, has_topics=is_topic_list
             )
             if others is not None:
-                others.mark_opened(feed, address_of(target))
+                others.mark_opened(feed, primary_address(target))
 
             from ktui.tui.application.app import KtuiApp
 
@@ -127,13 +130,13 @@ def run_console(
             )
             app = KtuiApp(feed, settings)
         app.state.take(feed.picture)  # Include the state received so far in the first frame.
-        app = run_with_its_past(app)
+        app = run_with_replays(app)
         if app.failure is not None or ask is None or not app.wants_another_cluster:
-            leave_console(app, feed if others is None else others.stoppable_for(feed))
+            exit_console(app, feed if others is None else others.stoppable_for(feed))
         if others is None:
             feed.stop()
         target, screen, topic = (
-            others.choose_next(feed, address_of(target)) if others else ask(target),
+            others.choose_next(feed, primary_address(target)) if others else ask(target),
             None,
             None,
         )
@@ -146,20 +149,22 @@ def _start_feed(target: ConnectionConfig, name: str, config: Config, *, has_topi
     feed = Feed(target)
     feed.begin()
 
-    from ktui.tui.application.first_picture import first_picture
+    from ktui.tui.application.first_picture import create_startup_preview
 
-    charset = charset_for(config.wants_ascii)
-    preview = first_picture(target, name, charset, is_locked=feed.lock.is_locked, has_topics=has_topics)
+    charset = detect_charset(config.wants_ascii)
+    preview = create_startup_preview(
+        target, name, charset, is_locked=feed.lock.is_locked, has_topics=has_topics
+    )
     if preview is not None:
         feed.start(preview.take)
     return feed
 
 
-def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: Lock) -> ConsoleSettings:
+def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: WriteLock) -> ConsoleSettings:
     """Build the console settings that come from the target and the config, regardless of the first screen."""
     from ktui.tui.actions import paths
     from ktui.tui.console.settings import ConsoleSettings
-    from ktui.tui.look.themes import look_of
+    from ktui.tui.look.themes import resolve_appearance
 
     return ConsoleSettings(
         name=name,
@@ -167,7 +172,7 @@ def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: L
         color=target.color,
         is_read_only=target.is_read_only,
         lock=lock,
-        linked=paths.place_at(os.environ.get(paths.VARIABLE, "")) if terminal.is_served() else None,
+        linked=paths.parse_location(os.environ.get(paths.VARIABLE, "")) if terminal.is_served() else None,
         connection_words=_connection_args(target),
         keymap=config.keymap,
         mask_rules=target.mask_rules,
@@ -175,19 +180,19 @@ def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: L
         registry_trust=target.trust(target.schema_registry),
         schema_files=target.schema_files,
         via=target.via,
-        look=look_of(config),
+        look=resolve_appearance(config),
     )
 
 
-def leave_console(app: OwnApp[None], feed: Stoppable) -> NoReturn:
+def exit_console(app: BaseApp[None], feed: Stoppable) -> NoReturn:
     """Stop the feed and exit the process, reporting a crash of the console if there was one."""
     if isinstance(app.failure, BrokenPipeError) and terminal.is_served():  # `ktui serve` has exited
         terminal.leave(terminal.HANGUP_CODE, feed)
     code = app.return_code or 0
-    terminal.leave(code if app.failure is None else failed_unexpectedly(app.failure), feed)
+    terminal.leave(code if app.failure is None else report_internal_error(app.failure), feed)
 
 
-def address_of(target: ConnectionConfig) -> str:
+def primary_address(target: ConnectionConfig) -> str:
     """Return the target's first address, which serves as the name of a cluster without a profile."""
     addresses = target.bootstrap_servers or target.bootstrap_controllers
     return str(addresses[0]) if addresses else str(target.zookeeper)

@@ -13,12 +13,12 @@ from typing import Any, Final, NoReturn
 
 from ktui.adapters.common.errors import (
     AdapterError,
-    GuardRefused,
-    NothingToDo,
-    NotSupported,
+    GuardError,
+    NothingToDoError,
+    NotSupportedError,
     RequestError,
-    UnknownOutcome,
-    WrongCluster,
+    UnknownOutcomeError,
+    WrongClusterError,
 )
 from ktui.adapters.live.advice import with_advice
 from ktui.tui.text.sanitise import safe
@@ -26,7 +26,7 @@ from ktui.tui.text.sanitise import safe
 _SIGNAL_EXIT_BASE: Final = 128
 
 
-class Exit(IntEnum):
+class ExitCode(IntEnum):
     """The exit codes that scripts rely on. After a signal, the code is 128 plus the signal number."""
 
     DONE = 0
@@ -37,7 +37,7 @@ class Exit(IntEnum):
     UNKNOWN = 4
 
 
-class Interrupted(Exception):
+class SignalError(Exception):
     """Raised when a signal interrupts the command."""
 
     def __init__(self, number: int) -> None:
@@ -45,23 +45,23 @@ class Interrupted(Exception):
         self.code = _SIGNAL_EXIT_BASE + number
 
 
-def exit_code_of(error: BaseException) -> int:
+def exit_code_for(error: BaseException) -> int:
     """Return the exit code for an error that ends a command."""
     match error:
-        case Interrupted():
+        case SignalError():
             return error.code
-        case NothingToDo():
-            return Exit.DONE
-        case UnknownOutcome():
-            return Exit.UNKNOWN
-        case GuardRefused():
-            return Exit.GUARDED
-        case WrongCluster():
-            return Exit.GUARDED
-        case RequestError() | NotSupported():
-            return Exit.REFUSED
+        case NothingToDoError():
+            return ExitCode.DONE
+        case UnknownOutcomeError():
+            return ExitCode.UNKNOWN
+        case GuardError():
+            return ExitCode.GUARDED
+        case WrongClusterError():
+            return ExitCode.GUARDED
+        case RequestError() | NotSupportedError():
+            return ExitCode.REFUSED
         case _:
-            return Exit.NO_CONNECTION
+            return ExitCode.NO_CONNECTION
 
 
 def run_command(work: Callable[[], Coroutine[Any, Any, int | None]]) -> NoReturn:
@@ -69,19 +69,19 @@ def run_command(work: Callable[[], Coroutine[Any, Any, int | None]]) -> NoReturn
     import asyncio
 
     try:
-        code = asyncio.run(_run_until_signal(work)) or Exit.DONE
+        code = asyncio.run(_run_until_signal(work)) or ExitCode.DONE
     except BrokenPipeError:
-        code = Exit.DONE
-    except (AdapterError, Interrupted) as error:
+        code = ExitCode.DONE
+    except (AdapterError, SignalError) as error:
         if isinstance(error, AdapterError):
             import logging
 
             logging.getLogger("ktui").warning("command failed: %s", error)
-            complain(_with_suggestion(error))
-        code = exit_code_of(error)
+            print_error(_with_suggestion(error))
+        code = exit_code_for(error)
     except Exception as error:  # noqa: BLE001 - it is reported
-        code = failed_unexpectedly(error)
-    leave(code)
+        code = report_internal_error(error)
+    exit_process(code)
 
 
 def _with_suggestion(error: AdapterError) -> str:
@@ -103,28 +103,28 @@ def _with_suggestion(error: AdapterError) -> str:
     return message
 
 
-def failed_unexpectedly(error: Exception) -> Exit:
+def report_internal_error(error: Exception) -> ExitCode:
     """Write a crash report for an unexpected error, print a short notice and return the exit code.
 
     A full disk is not a bug, so it gets only an error message.
     """
     if isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT):
-        complain(f"cannot write the output: {error.strerror}")
-        return Exit.NO_CONNECTION
-    from ktui.tui.tty.crash import crashed
+        print_error(f"cannot write the output: {error.strerror}")
+        return ExitCode.NO_CONNECTION
+    from ktui.tui.tty.crash import report_crash
 
-    complain(crashed(error))
-    return Exit.NO_CONNECTION
+    print_error(report_crash(error))
+    return ExitCode.NO_CONNECTION
 
 
-def complain(sentence: str) -> None:
+def print_error(sentence: str) -> None:
     """Print a sanitised message to standard error with the prefix `ktui: `, preserving its line breaks."""
     write_error("ktui: " + "\n".join(map(safe, sentence.splitlines())) + "\n")
 
 
-def note(sentence: str) -> None:
+def print_note(sentence: str) -> None:
     """Print an informational note to standard error."""
-    complain(f"note: {sentence}")
+    print_error(f"note: {sentence}")
 
 
 def write_error(text: str) -> None:
@@ -134,7 +134,7 @@ def write_error(text: str) -> None:
         sys.stderr.flush()
 
 
-def leave(code: int) -> NoReturn:
+def exit_process(code: int) -> NoReturn:
     """Flush the output and exit the process immediately, ignoring a closed pipe.
 
     After a signal, standard output is not flushed, because a stalled reader would block the exit.
@@ -148,7 +148,7 @@ def leave(code: int) -> NoReturn:
 
 
 async def _run_until_signal(work: Callable[[], Awaitable[int | None]]) -> int | None:
-    """Await `work`. On SIGINT, SIGTERM or SIGHUP, cancel it and raise `Interrupted`."""
+    """Await `work`. On SIGINT, SIGTERM or SIGHUP, cancel it and raise `SignalError`."""
     import asyncio
 
     loop = asyncio.get_running_loop()
@@ -167,7 +167,7 @@ async def _run_until_signal(work: Callable[[], Awaitable[int | None]]) -> int | 
         return await task
     except asyncio.CancelledError:
         if received:
-            raise Interrupted(received[0]) from None
+            raise SignalError(received[0]) from None
         raise
     finally:
         # The loop closes its wakeup socket before it removes the handlers: a signal in between prints a traceback.

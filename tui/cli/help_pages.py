@@ -18,17 +18,17 @@ CONNECTION_FLAGS: Final = (
 LOG_FLAGS: Final = ("--log-file", "--log-level")
 
 
-def summary_of(command: click.Command) -> str:
+def command_summary(command: click.Command) -> str:
     """Return the first paragraph of the command's help on one line, without its final period."""
     first, _, _ = inspect.cleandoc(command.help or "").partition("\n\n")
     return " ".join(first.split()).removesuffix(".")
 
 
-def path_of(context: click.Context) -> str:
+def command_path(context: click.Context) -> str:
     """Return the documented name of the context's command, such as `topic list`; empty for `ktui` itself."""
     if context.parent is None:
         return ""
-    return f"{path_of(context.parent)} {context.command.name}".lstrip()
+    return f"{command_path(context.parent)} {context.command.name}".lstrip()
 
 
 def write_section(formatter: click.HelpFormatter, title: str, rows: Iterable[tuple[str, str] | None]) -> None:
@@ -38,7 +38,7 @@ def write_section(formatter: click.HelpFormatter, title: str, rows: Iterable[tup
             formatter.write_dl(present)
 
 
-class Command(click.Command):
+class CliCommand(click.Command):
     """A command whose help lists its own options, then the shared options, then examples."""
 
     sections: ClassVar[Mapping[str, tuple[str, ...]]] = {
@@ -63,15 +63,15 @@ class Command(click.Command):
 
         with formatter.section("Examples"):
             # Not wrapped, so that each example can be copied.
-            for line in example_lines(path_of(ctx)):
+            for line in example_lines(command_path(ctx)):
                 formatter.write(f"  {line}".rstrip() + "\n")
         super().format_epilog(ctx, formatter)
 
 
-class CommandGroup(Command, click.Group):
+class CommandGroup(CliCommand, click.Group):
     """A command with subcommands."""
 
-    command_class = Command
+    command_class = CliCommand
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
@@ -92,10 +92,10 @@ class CommandGroup(Command, click.Group):
     ) -> tuple[str | None, click.Command | None, list[str]]:
         name = args[0]
         if not ctx.resilient_parsing and not name.startswith("-") and self.get_command(ctx, name) is None:
-            from ktui.tui.cli.suggestions import unknown_command
+            from ktui.tui.cli.suggestions import unknown_command_message
 
             names = {**{known: known for known in self.list_commands(ctx)}, **self.aliases}
-            raise click.UsageError(unknown_command(name, names, ctx.command_path), ctx)
+            raise click.UsageError(unknown_command_message(name, names, ctx.command_path), ctx)
         return super().resolve_command(ctx, args)
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
@@ -104,5 +104,7 @@ class CommandGroup(Command, click.Group):
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         write_section(
-            formatter, "Commands", ((name, summary_of(command)) for name, command in self.commands.items())
+            formatter,
+            "Commands",
+            ((name, command_summary(command)) for name, command in self.commands.items()),
         )

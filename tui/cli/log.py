@@ -11,7 +11,7 @@ from typing import Final
 
 from ktui import __version__
 from ktui.adapters.common.errors import ConfigError
-from ktui.tui.profiles.redacted import redacted
+from ktui.tui.profiles.redacted import redact_config
 
 log = logging.getLogger("ktui")
 
@@ -27,7 +27,7 @@ class _RedactingFormatter(logging.Formatter):
     """
 
     def format(self, record: logging.LogRecord) -> str:
-        return redacted(super().format(record)).removesuffix("\n")
+        return redact_config(super().format(record)).removesuffix("\n")
 
 
 def start_log(path: str | None, level: str = "info") -> None:

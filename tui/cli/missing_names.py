@@ -17,7 +17,7 @@ from ktui.tui.cli.context_keys import TARGET
 from ktui.tui.cli.suggestions import did_you_mean, similar_names
 from ktui.tui.text.sanitise import safe
 
-LOOKUP_S: Final = 3.0
+LOOKUP_TIMEOUT_S: Final = 3.0
 """The maximum time by which looking up a suggestion may delay the exit."""
 MAX_TYPED: Final = 3
 """The maximum number of missing names that get a suggestion."""
@@ -54,7 +54,7 @@ async def suggestion_for(error: RequestError) -> str:
         return ""
     # Imported before the clock starts: on a busy machine, loading it can take longer than the lookup.
     import_module("ktui.adapters.live.one_round")
-    async with asyncio.timeout(LOOKUP_S):
+    async with asyncio.timeout(LOOKUP_TIMEOUT_S):
         existing = await _fetch_existing_names(context.meta[TARGET], placeholder)
     missing = [name for name in typed if name not in existing]
     return did_you_mean(similar_names(missing[0], existing)) if missing else ""
@@ -86,4 +86,4 @@ async def _fetch_existing_names(target: ConnectionConfig, placeholder: str) -> C
             return {topic.name for topic in snapshot.topics}
         from ktui.adapters.groups.one_look import GroupReader
 
-        return await GroupReader(cluster.pool, snapshot, timeout_s=LOOKUP_S).list_all()
+        return await GroupReader(cluster.pool, snapshot, timeout_s=LOOKUP_TIMEOUT_S).list_all()

@@ -182,7 +182,7 @@ def connection_options(command: Callable[..., R]) -> Callable[..., R]:
         for name in _CONNECTION_PARAMS & root_options.keys():
             if context.get_parameter_source(name) is not ParameterSource.COMMANDLINE:
                 given[name] = root_options[name]
-        target = context.meta[TARGET] = take_target(given)
+        target = context.meta[TARGET] = pop_target(given)
         if target.via is not None:
             target.via.log_in()
         return command(target=target, **given)
@@ -200,27 +200,27 @@ def with_options(*options: Callable[[Any], Any]) -> Callable[[Callable[..., R]],
     return lambda command: reduce(lambda inner, option: option(inner), reversed(options), command)
 
 
-def take_target(given: dict[str, Any]) -> ConnectionConfig:
+def pop_target(given: dict[str, Any]) -> ConnectionConfig:
     """Remove the connection options from `given`, start the log and return the target."""
-    return target_from(take_connection(given))
+    return prepare_target(pop_connection_options(given))
 
 
-def take_connection(given: dict[str, Any]) -> dict[str, Any]:
+def pop_connection_options(given: dict[str, Any]) -> dict[str, Any]:
     """Remove the connection options from `given` and return them."""
     return {name: given.pop(name) for name in _CONNECTION_PARAMS}
 
 
-def target_from(taken: dict[str, Any]) -> ConnectionConfig:
+def prepare_target(taken: dict[str, Any]) -> ConnectionConfig:
     """Start the log, then validate the connection options and build the target. Raises ConfigError if they are
     invalid.
     """
     from ktui.tui.cli.log import start_log
-    from ktui.tui.cli.target import target_of
+    from ktui.tui.cli.target import target_from_options
 
     start_log(taken["log_file"], taken["log_level"])
     if taken["read_only"] and taken["allow_writes"]:
         raise ConfigError("--read-only and --allow-writes cannot be used together")
-    return target_of(taken)
+    return target_from_options(taken)
 
 
 def has_address(target: ConnectionConfig) -> bool:

@@ -14,12 +14,12 @@ from typing import Final
 from ktui.adapters.common import daemon_thread
 from ktui.aliases import method_aliases
 
-LOOK_S: Final = 0.5
+POLL_INTERVAL_S: Final = 0.5
 _STDOUT_FD: Final = 1
 
 
 @method_aliases(gone="wait_closed")
-class Output:
+class AsyncStdout:
     """An asynchronous writer for standard output.
 
     It writes in a daemon thread, so that a signal can end the program even while the pipe is full.
@@ -39,12 +39,12 @@ class Output:
     async def wait_closed(self) -> None:
         """Wait until the reader closes the pipe, even if there is nothing to write."""
         while True:
-            if not is_read():
+            if not has_reader():
                 return
-            await asyncio.sleep(LOOK_S)
+            await asyncio.sleep(POLL_INTERVAL_S)
 
 
-def is_read() -> bool:
+def has_reader() -> bool:
     """Return whether standard output still has a reader. Assumes that it does if this cannot be determined."""
     try:
         fd = sys.stdout.fileno()

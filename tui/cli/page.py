@@ -19,7 +19,7 @@ from textual_serve.server import Server
 from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.actions import paths
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.cli.screens import SCREENS
 from ktui.tui.tty.charset import ASCII_VARIABLE
 
@@ -40,7 +40,7 @@ _is_host_verified: Final = ContextVar("was_looked_at", default=False)
 """True if the Host header of the current request has been verified."""
 
 
-class Page(Server):
+class ConsoleServer(Server):
     """A web server that runs a console for each visitor and rejects requests for other hosts or origins.
 
     It links assets to the address that the browser requested, because the listen address may be a wildcard such
@@ -80,7 +80,7 @@ class Page(Server):
 
         This prevents DNS rebinding: any website could point its name at this machine and read cluster data.
         """
-        if not is_name_of(self.host, request.host):
+        if not is_allowed_host(self.host, request.host):
             host = self.host if ":" not in self.host else f"[{self.host}]"
             raise web.HTTPForbidden(
                 text=f"ktui serve does not accept this hostname. Open http://{host}:{self.port}, or restart the "
@@ -96,7 +96,7 @@ class Page(Server):
     async def handle_index(self, request: web.Request) -> Any:
         """Serve the HTML page for a valid path, with a Content-Security-Policy header."""
         if "screen" in request.query:
-            raise web.HTTPFound(paths.path_of(_resolve_path(request.query["screen"])))
+            raise web.HTTPFound(paths.location_path(_resolve_path(request.query["screen"])))
         _resolve_path(request.rel_url.raw_path)
         self.public_url = f"{request.scheme}://{request.host}"
         response = await super().handle_index(request)
@@ -114,7 +114,7 @@ class Page(Server):
         origin = request.headers.get("Origin")
         if not _is_host_verified.get() or (origin is not None and urlsplit(origin).netloc != request.host):
             raise web.HTTPForbidden
-        size = {name: str(cells(name, request.query.get(name))) for name in _DEFAULT_SIZE}
+        size = {name: str(clamp_dimension(name, request.query.get(name))) for name in _DEFAULT_SIZE}
         path = request.rel_url.raw_path.removeprefix("/ws")
         _resolve_path(path)
         visitor_server = copy(self)  # other visitors may arrive before this console has started
@@ -128,9 +128,9 @@ class Page(Server):
         await super()._process_messages(websocket, cast(AppService, _SizeLimitedService(app_service)))
 
 
-def _resolve_path(path: str) -> Place:
+def _resolve_path(path: str) -> Location:
     """Return the console location for a URL path. Raises HTTPNotFound if the path is unknown."""
-    location = paths.place_at(path)
+    location = paths.parse_location(path)
     if location is None:
         known = ", ".join(f"/{name}" for name in SCREENS)
         raise web.HTTPNotFound(text=f"Page not found. Try /topics/NAME, /groups/NAME, or one of {known}.\n")
@@ -148,10 +148,10 @@ class _SizeLimitedService:
 
     async def set_terminal_size(self, width: object, height: object) -> None:
         """Resize the console, clamping the width and height to the limits."""
-        await self._resize(cells("width", width), cells("height", height))
+        await self._resize(clamp_dimension("width", width), clamp_dimension("height", height))
 
 
-def cells(name: str, asked: object) -> int:
+def clamp_dimension(name: str, asked: object) -> int:
     """Return the requested terminal width or height, clamped to the limits, or the default if it is not a number."""
     try:
         return min(max(int(str(asked)), 1), _MAX_SIZE[name])
@@ -159,7 +159,7 @@ def cells(name: str, asked: object) -> int:
         return _DEFAULT_SIZE[name]
 
 
-def is_name_of(listens: str, asked: str) -> bool:
+def is_allowed_host(listens: str, asked: str) -> bool:
     """Return whether the Host header `asked` refers to the server that listens on `listens`.
 
     A wildcard address (0.0.0.0, ::) accepts any hostname.

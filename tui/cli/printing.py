@@ -8,8 +8,8 @@ import signal
 import sys
 from collections.abc import Iterable, Iterator, Mapping
 
-from ktui.adapters.cluster.model import CERTIFICATE, THROTTLE, Fault
-from ktui.tui.cli.exits import Interrupted, complain
+from ktui.adapters.cluster.model import CERTIFICATE, THROTTLE, ReadFailure
+from ktui.tui.cli.exits import SignalError, print_error
 from ktui.tui.text.sanitise import safe
 
 
@@ -22,7 +22,7 @@ def print_lines(lines: Iterable[str]) -> None:
 
 @contextlib.contextmanager
 def _interruptible_by_signals() -> Iterator[None]:
-    """Make SIGINT and SIGTERM raise `Interrupted` inside the block.
+    """Make SIGINT and SIGTERM raise `SignalError` inside the block.
 
     A stalled reader blocks the event loop, which would otherwise handle the signals, so they must interrupt the
     write itself.
@@ -35,7 +35,7 @@ def _interruptible_by_signals() -> Iterator[None]:
     }
 
     def on_signal(number: int, _: object) -> None:
-        raise Interrupted(number)
+        raise SignalError(number)
 
     try:
         for number in loop_handlers:
@@ -52,7 +52,7 @@ def print_json(document: Mapping[str, object]) -> None:
     print_lines((json.dumps(document, ensure_ascii=False),))
 
 
-def tell_change(line: str) -> None:
+def print_change_result(line: str) -> None:
     """Print the outcome of a change, falling back to standard error if standard output is not writable.
 
     The change has already been applied, so a write error must not make the exit code report a failure.
@@ -61,15 +61,15 @@ def tell_change(line: str) -> None:
         sys.stdout.write(f"{line}\n")
         sys.stdout.flush()
     except OSError as error:
-        complain(line)
+        print_error(line)
         if not isinstance(error, BrokenPipeError):
-            complain(f"note: cannot write to standard output: {error.strerror}")
+            print_error(f"note: cannot write to standard output: {error.strerror}")
 
 
-def tell_faults(faults: Iterable[Fault]) -> None:
+def print_read_failures(faults: Iterable[ReadFailure]) -> None:
     """Print one line to standard error for each read failure or warning."""
     for fault in faults:
         is_warning = fault.what in (CERTIFICATE, THROTTLE)
-        complain(
+        print_error(
             f"{'' if is_warning else 'could not read '}{safe(fault.what)} ({safe(fault.where)}): {safe(fault.reason)}"
         )

@@ -8,11 +8,11 @@ from typing import Any, Final
 
 import click
 
-from ktui.tui.cli.help_pages import Command
+from ktui.tui.cli.help_pages import CliCommand
 
 ROOT_ARGUMENTS: Final = "ktui.root_arguments"
 """The key in `Context.meta` under which the root command keeps the whole command line."""
-HANDED_ON_COUNT: Final = "ktui.handed_on_count"
+FORWARDED_ARG_COUNT: Final = "ktui.handed_on_count"
 """The key in `Context.meta` for the number of arguments that the root command prepended to a command's own."""
 _REPEATABLE_FLAGS: Final = frozenset({
     "--timeout", "--log-file", "--log-level", "--command-config", "--controller-command-config", "--zk-config",
@@ -21,7 +21,7 @@ _REPEATABLE_FLAGS: Final = frozenset({
 """The options that select neither a cluster nor a change, so a later value may override one from a shell alias."""
 
 
-class StrictCommand(Command):
+class StrictCommand(CliCommand):
     """A command that rejects conflicting repeats of an option, because dropping a value would be dangerous.
 
     An option after the command name still overrides the same option before it, which is how aliases set
@@ -39,7 +39,7 @@ class StrictCommand(Command):
         return True
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        typed = args[ctx.meta.get(HANDED_ON_COUNT, 0) :]  # A copy, because the parser consumes its list.
+        typed = args[ctx.meta.get(FORWARDED_ARG_COUNT, 0) :]  # A copy, because the parser consumes its list.
         rest = super().parse_args(ctx, args)
         if not ctx.resilient_parsing and self.is_strict(ctx):
             self._reject_repeats(ctx, typed)

@@ -15,11 +15,11 @@ from click.core import ParameterSource
 
 from ktui import __version__
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.garbage import collect_in_short_steps, collect_rarely
-from ktui.tui.cli.exits import complain, exit_code_of, failed_unexpectedly, leave
+from ktui.adapters.common.garbage import collect_rarely, collect_with_short_pauses
+from ktui.tui.cli.exits import exit_code_for, exit_process, print_error, report_internal_error
 from ktui.tui.cli.help_pages import CONNECTION_FLAGS, LOG_FLAGS, CommandGroup, write_section
 from ktui.tui.cli.options import VIEWING_OPTIONS, add_connection_options, ascii_option, with_options
-from ktui.tui.cli.repeated_options import HANDED_ON_COUNT, ROOT_ARGUMENTS
+from ktui.tui.cli.repeated_options import FORWARDED_ARG_COUNT, ROOT_ARGUMENTS
 from ktui.tui.cli.screens import SCREENS
 
 _CONSOLE_OPTIONS: Final = (
@@ -108,7 +108,7 @@ class LazyGroup(CommandGroup):
         return super().parse_args(ctx, args)
 
     def invoke(self, ctx: click.Context) -> Any:
-        collect_in_short_steps()
+        collect_with_short_pauses()
         gc.enable()
         return super().invoke(ctx)
 
@@ -195,8 +195,8 @@ def _forward_console_options(context: click.Context, command: click.Command, res
             )
             raise click.UsageError(message)
         else:
-            complain(f"ignoring {flag}: {name} does not use this option")
-    context.meta[HANDED_ON_COUNT] = len(forwarded)
+            print_error(f"ignoring {flag}: {name} does not use this option")
+    context.meta[FORWARDED_ARG_COUNT] = len(forwarded)
     return [*rest[:index], *forwarded, *rest[index:]]
 
 
@@ -239,22 +239,22 @@ def run() -> None:
     try:
         code = command_line().main(prog_name="ktui", standalone_mode=False)
     except click.ClickException as error:
-        complain(_format_click_error(error))
-        leave(2)
+        print_error(_format_click_error(error))
+        exit_process(2)
     except click.Abort:
-        leave(130)
+        exit_process(130)
     except AdapterError as error:
-        complain(str(error))
-        leave(exit_code_of(error))
+        print_error(str(error))
+        exit_process(exit_code_for(error))
     except (
         SystemExit
     ) as exit_request:  # raised by click after completion, or when the help goes to a closed pipe
-        from ktui.tui.cli.output import is_read
+        from ktui.tui.cli.output import has_reader
 
-        leave(int(exit_request.code or 0) if is_read() else 0)
+        exit_process(int(exit_request.code or 0) if has_reader() else 0)
     except Exception as error:  # noqa: BLE001 - it is reported
-        leave(failed_unexpectedly(error))
-    leave(code if isinstance(code, int) else 0)
+        exit_process(report_internal_error(error))
+    exit_process(code if isinstance(code, int) else 0)
 
 
 def _format_click_error(error: click.ClickException) -> str:

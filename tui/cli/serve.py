@@ -13,13 +13,13 @@ import click
 from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.connect_option import with_connect
-from ktui.tui.cli.help_pages import Command
+from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import (
     VIEWING_OPTIONS,
     add_connection_options,
+    pop_connection_options,
+    prepare_target,
     require_address,
-    take_connection,
-    target_from,
     with_options,
 )
 from ktui.tui.cli.target import without_environment
@@ -29,7 +29,7 @@ _FILE_OPTIONS: Final = ("command_config", "controller_command_config", "zk_confi
 _NOT_FORWARDED: Final = frozenset({"read_only", "allow_writes", "live_log", "timeout_s"})
 
 
-@click.command(cls=Command)
+@click.command(cls=CliCommand)
 @click.option(
     "--host", default="127.0.0.1", show_default=True, metavar="ADDRESS", help="Address to listen on."
 )
@@ -60,15 +60,15 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
     for name in given.keys() & root_options.keys():
         if context.get_parameter_source(name) is not click.core.ParameterSource.COMMANDLINE:
             given[name] = root_options[name]
-    connection = take_connection(given)
+    connection = pop_connection_options(given)
     # Visitors' consoles cannot prompt for a password, so reject any setting that needs a prompt now.
     sys.stdin = io.StringIO()
-    target = target_from(connection)
+    target = prepare_target(connection)
     with_connect(require_address(target), given["connect"])
     if given["schema_registry"]:
-        from ktui.adapters.records.decoding.schemas import checked_address
+        from ktui.adapters.records.decoding.schemas import validate_registry_url
 
-        checked_address(given["schema_registry"])
+        validate_registry_url(given["schema_registry"])
     for name in _FILE_OPTIONS:
         if connection[name] and Path(connection[name]).is_fifo():
             raise ConfigError(
@@ -81,23 +81,23 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
             "--allow-remote to allow remote access."
         )
     try:
-        from ktui.tui.cli.page import Page
+        from ktui.tui.cli.page import ConsoleServer
     except ImportError:
         raise ConfigError(
             "ktui serve requires the textual-serve package. Install it with: pipx inject kafka-ktui textual-serve"
         ) from None
     try:
         # The consoles inherit the environment. Passed as options, its values would override the profile.
-        command = shlex.join(command_of(without_environment(connection | given)))
+        command = shlex.join(visitor_command(without_environment(connection | given)))
         title = f"{target.name or next(iter(target.bootstrap_servers), target.zookeeper)} - ktui"
-        Page(command, host=host.strip("[]"), port=port, title=title).serve()
+        ConsoleServer(command, host=host.strip("[]"), port=port, title=title).serve()
     except OSError as error:
         reason = (error.strerror or str(error)).rpartition(": ")[2]
         raise ConfigError(f"cannot listen on --host {host} --port {port}: {reason}") from None
     return 0
 
 
-def command_of(taken: dict[str, Any]) -> list[str]:
+def visitor_command(taken: dict[str, Any]) -> list[str]:
     """Return the command line that starts a visitor's console.
 
     The console is always read-only, regardless of the options. No secret is added beyond what the user typed.

@@ -46,7 +46,7 @@ def did_you_mean(suggestions: Iterable[str]) -> str:
     return f"Did you mean {quoted}?" if quoted else ""
 
 
-def unknown_command(typed: str, names: Mapping[str, str], group: str) -> str:
+def unknown_command_message(typed: str, names: Mapping[str, str], group: str) -> str:
     """Return the error for an unknown command of `group`. `names` maps each accepted name to the documented one."""
     candidates = (
         f"{group} {command}" for command in _similar_commands(typed.lower(), names, is_top=" " not in group)

@@ -10,8 +10,8 @@ from click.core import ParameterSource
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
-from ktui.tui.profiles.opening import profile_target
-from ktui.tui.profiles.opening import route_of as route_of
+from ktui.tui.profiles.opening import parse_optional_tunnel as route_of
+from ktui.tui.profiles.opening import profile_connection_config
 
 if TYPE_CHECKING:
     from ktui.tui.profiles.profile import Profile
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 ADDRESSES: Final = ("bootstrap_server", "bootstrap_controller", "zookeeper")
 NO_ADDRESS: Final = dict.fromkeys((*ADDRESSES, "command_config", "controller_command_config", "zk_config"))
 """Overrides that clear the address and config file options, so that a profile's own values apply."""
-OF_ONE_CLUSTER: Final = {
+NO_CLUSTER_OPTIONS: Final = {
     "via": None, "allow_writes": False, "live_log": None, "expect_cluster_id": None,
 }  # fmt: skip
 """Overrides that clear the options meant for one cluster only, for use when switching to another.
@@ -28,7 +28,7 @@ OF_ONE_CLUSTER: Final = {
 """
 
 
-def target_of(given: dict[str, Any]) -> ConnectionConfig:
+def target_from_options(given: dict[str, Any]) -> ConnectionConfig:
     """Build the connection config from the options. Raises ConfigError if they are invalid.
 
     The command line overrides the profile, which overrides the environment. Any address on the command line
@@ -62,7 +62,7 @@ def without_environment(given: dict[str, Any]) -> dict[str, Any]:
     }
 
 
-def is_typed(name: str) -> bool:
+def is_on_command_line(name: str) -> bool:
     """Return whether the option was given on the command line."""
     return _parameter_source(name) is ParameterSource.COMMANDLINE
 
@@ -80,7 +80,7 @@ def _parameter_source(name: str) -> ParameterSource | None:
 def _target_without_profile(given: dict[str, Any]) -> ConnectionConfig:
     """Build a connection config from the options alone."""
     servers, controllers = given["bootstrap_server"], given["bootstrap_controller"]
-    via = route_of(given["via"])
+    via = parse_optional_tunnel(given["via"])
     return ConnectionConfig(
         bootstrap_servers=parse_addresses(servers, "--bootstrap-server") if servers else (),
         bootstrap_controllers=parse_addresses(controllers, "--bootstrap-controller") if controllers else (),
@@ -103,7 +103,7 @@ def _target_with_profile(profile: Profile, given: dict[str, Any]) -> ConnectionC
     overrides = _target_without_profile(given)
     addresses = overrides if any(given[name] for name in ADDRESSES) else profile
     # Do not prompt for a secret that a config file on the command line replaces.
-    base = profile_target(
+    base = profile_connection_config(
         replace(
             profile,
             client=None if overrides.command_config else profile.client,

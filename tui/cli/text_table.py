@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ktui.tui.cli.colour import toned
+from ktui.tui.cli.colour import colourise
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import ColumnSpec, Tone, plain
 from ktui.widgets.text.fitting import text_width
@@ -28,17 +28,17 @@ def table_lines(
         max([text_width(title), *(text_width(row[column]) for row in rows)])
         for column, title in enumerate(titles)
     ]
-    yield toned(_join_cells(titles, titles, widths, right).rstrip(), Tone.TITLE, is_coloured=is_coloured)
+    yield colourise(_join_cells(titles, titles, widths, right).rstrip(), Tone.TITLE, is_coloured=is_coloured)
     for index, row in enumerate(rows):
         tone = tones[index] if tones else Tone.NORMAL
         text = _join_cells(row, titles, widths, right).rstrip()
         last = row[-1]
         if last and tone is not Tone.NORMAL and text.endswith(last):
-            text = text[: -len(last)] + toned(last, tone, is_coloured=is_coloured)
+            text = text[: -len(last)] + colourise(last, tone, is_coloured=is_coloured)
         yield text
 
 
-def screen_lines(columns: Sequence[ColumnSpec], rows: Sequence[Row]) -> Iterator[str]:
+def screen_table_lines(columns: Sequence[ColumnSpec], rows: Sequence[Row]) -> Iterator[str]:
     """Format the columns and rows of a console screen as a plain text table."""
     return table_lines([column.title for column in columns], [tuple(map(plain, row.cells)) for row in rows])
 

@@ -15,20 +15,20 @@ from textual.message import Message
 from ktui.frozen import frozen
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.application.heartbeat import Heartbeat
-from ktui.tui.application.sentences import SpeakingApp
+from ktui.tui.application.sentences import NotifyingApp
 from ktui.tui.clusters.board import ClusterBoard
-from ktui.tui.clusters.glance import Glance, worst_first
+from ktui.tui.clusters.glance import ClusterSummary, worst_first
 from ktui.tui.clusters.help import clusters_help
 from ktui.tui.clusters.known import KnownClusters
-from ktui.tui.clusters.page import Facts, Scroll, page
-from ktui.tui.clusters.words import SIGNS, meaning, verdict
+from ktui.tui.clusters.page import ClusterListData, ScrollPosition, render_page
+from ktui.tui.clusters.words import HEALTH_SYMBOLS, status_detail, status_line
 from ktui.tui.connect.choices import KeepCluster, UseTarget
-from ktui.tui.console.newest_picture import PictureGap
-from ktui.tui.console.settings import ConsoleLook
+from ktui.tui.console.newest_picture import UpdateThrottle
+from ktui.tui.console.settings import ConsoleAppearance
 from ktui.tui.look.themed_app import ThemedApp
-from ktui.tui.text.application_rate import written
+from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from ktui.tui.tty import terminal
 from ktui.widgets.bars.command_bar import CommandBar
 from ktui.widgets.bars.filter_bar import FilterBar
@@ -41,11 +41,11 @@ _PAGE_STEP: Final = 10
 _CLUSTERS_DRAWN_PER_S: Final = 5
 _MAX_REDRAW_INTERVAL_S: Final = 4.0
 _QUIT_COMMANDS: Final = ("q", "quit")
-_SORT_KEYS: Final[Mapping[str, Callable[[Glance], Any]]] = {
+_SORT_KEYS: Final[Mapping[str, Callable[[ClusterSummary], Any]]] = {
     "": worst_first,
     "by name": lambda glance: glance.name,
     "busiest first": lambda glance: (
-        -((glance.is_answering and written(glance.picture.rates).by_applications) or 0.0),
+        -((glance.is_answering and split_produce_rate(glance.picture.rates).by_applications) or 0.0),
         glance.name,
     ),
 }
@@ -57,7 +57,7 @@ _ESSENTIAL_HINTS: Final = ("enter", "n", "o", "/", "r", "?", "q")
 
 
 @frozen
-class OpenCluster:
+class OpenConsole:
     """A request to open the console for the named cluster."""
 
     name: str
@@ -75,26 +75,26 @@ class ChooseOther:
     """A request to choose a cluster that is not in the list."""
 
 
-Next = OpenCluster | EditProfile | ChooseOther | KeepCluster | UseTarget
+NextAction = OpenConsole | EditProfile | ChooseOther | KeepCluster | UseTarget
 
 
 @dataclass
-class ListPlace:
+class ClusterListState:
     """The selection, filter, sort order and scroll position of the list. They persist while a console is open."""
 
-    times: Times = field(default_factory=Times)
+    times: TimeFormatter = field(default_factory=TimeFormatter)
     chosen: str | None = None
     """The name of the selected cluster, or None to select whichever is first."""
     filter: str = ""
     order: str = ""
-    scroll: Scroll = field(default_factory=Scroll)
+    scroll: ScrollPosition = field(default_factory=ScrollPosition)
 
 
 class _News(Message):
     """A message that a cluster's health has changed."""
 
 
-class ClustersApp(SpeakingApp, ThemedApp[Next]):
+class ClustersApp(NotifyingApp, ThemedApp[NextAction]):
     """The app that lists all clusters. It exits with the next action, or with None if the user quits."""
 
     TITLE = "ktui"
@@ -131,19 +131,19 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
     def __init__(
         self,
         known: KnownClusters,
-        place: ListPlace,
+        place: ClusterListState,
         *,
-        look: ConsoleLook | None = None,
+        look: ConsoleAppearance | None = None,
         has_way_back: bool = False,
         sentence: str = "",
     ) -> None:
         """Create the app. `sentence` is an error message that explains why the previous action failed."""
-        super().__init__(look or ConsoleLook())
+        super().__init__(look or ConsoleAppearance())
         self._known = known
         self._list_state = place
         self._has_way_back = has_way_back
         self._error_message = sentence
-        self._facts = Facts((), (), None, 0.0, place.times, self._console_key)
+        self._facts = ClusterListData((), (), None, 0.0, place.times, self._console_key)
         self._is_refresh_pending = False
         self._heartbeat: Heartbeat | None = None
         self._board = ClusterBoard()
@@ -158,7 +158,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
 
     def on_mount(self) -> None:
         self._known.on_news = self._request_refresh
-        self._heartbeat = Heartbeat(self, PictureGap())
+        self._heartbeat = Heartbeat(self, UpdateThrottle())
         self._refresh_summaries()
         if self._error_message:
             self.refuse(self._error_message)
@@ -215,20 +215,20 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         )
         width, height = self._board.size
         if width and height:
-            self._board.show(page(self._facts, width, height, list_state.scroll), selected)
+            self._board.show(render_page(self._facts, width, height, list_state.scroll), selected)
         has_space = width >= sum(len(key) + len(label) + 3 for key, label in _HINTS)
         self._key_bar.show([hint for hint in _HINTS if has_space or hint[0] in _ESSENTIAL_HINTS])
 
-    def _matches_filter(self, summary: Glance) -> bool:
+    def _matches_filter(self, summary: ClusterSummary) -> bool:
         """Return whether every word of the filter occurs in the cluster's name, environment or status."""
         if not self._list_state.filter:
             return True
         text = f"{summary.name} {summary.environment or ''} {self._status_text(summary)}".casefold()
         return all(word in text for word in self._list_state.filter.casefold().split())
 
-    def _status_text(self, summary: Glance) -> str:
+    def _status_text(self, summary: ClusterSummary) -> str:
         """Return a cluster's status as plain, untruncated text."""
-        return plain(verdict(summary, self._list_state.times, self._facts.now, _UNLIMITED))
+        return plain(status_line(summary, self._list_state.times, self._facts.now, _UNLIMITED))
 
     def _console_key(self, command: str) -> str:
         """Return the label of the key that runs `command` in a console."""
@@ -277,7 +277,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
     def _open_cluster(self, name: str) -> None:
         """Exit the list with a request to open the named cluster."""
         self._list_state.chosen = name
-        self.exit(OpenCluster(name))
+        self.exit(OpenConsole(name))
 
     def action_go_back(self) -> None:
         """Clear the filter if there is one. Otherwise return to the previous console, if any."""
@@ -337,8 +337,8 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         facts = self._facts
         name_width = max((text_width(safe(summary.name)) for summary in facts.shown), default=0)
         lines = [
-            f"{SIGNS[summary.health].text} {fit(safe(summary.name), name_width)}  "
-            + ": ".join(filter(None, (self._status_text(summary), meaning(summary))))
+            f"{HEALTH_SYMBOLS[summary.health].text} {fit(safe(summary.name), name_width)}  "
+            + ": ".join(filter(None, (self._status_text(summary), status_detail(summary))))
             for summary in facts.shown
         ]
         self.copy_to_clipboard("\n".join((facts.times.full(facts.now), *lines)))
@@ -363,7 +363,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
     def leave(self, code: int) -> None:
         """Quit with this exit code, and force the process to end if the shutdown takes too long."""
         if not self.is_headless:
-            terminal.end_at_latest(code)
+            terminal.schedule_forced_exit(code)
         self.exit(None, return_code=code)
 
     # Text input

@@ -11,9 +11,9 @@ from textual.widget import Widget
 
 from ktui.tui.clusters.page import PageLine
 from ktui.widgets.tables.regions import line_regions
-from ktui.widgets.text.cells import SELECTED_MARK, Line, Run, Tone
+from ktui.widgets.text.cells import SELECTED_MARK, Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit_line
-from ktui.widgets.text.painting import strip_of
+from ktui.widgets.text.painting import build_strip
 from ktui.widgets.text.tones import ToneStyles, tone_css
 
 
@@ -55,8 +55,8 @@ class ClusterBoard(Widget):
         line, is_selected = self._lines[y] if y < len(self._lines) else ((), False)
         style = self._tones.selected if is_selected else self._tones.__getitem__
         if is_selected:
-            line = (Run(SELECTED_MARK, Tone.MARK), *line[1:])
-        return strip_of(
+            line = (TextRun(SELECTED_MARK, Tone.MARK), *line[1:])
+        return build_strip(
             ((run.text, style(run.tone)) for run in fit_line(line, self.size.width)), self.size.width
         )
 

@@ -10,56 +10,59 @@ from itertools import groupby
 from typing import Final
 
 from ktui.adapters.problems.model import Severity
-from ktui.adapters.watching.day import DAY_S, GAP_S, State
-from ktui.tui.clusters.glance import Glance
-from ktui.tui.text.times import Times
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.adapters.watching.day import DAY_S, MAX_GAP_S, HealthState
+from ktui.tui.clusters.glance import ClusterSummary
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _CELLS: Final = {
-    None: Run("·", Tone.RULE),
-    State.PARTLY_KNOWN: Run("╌", Tone.MUTED),
-    State.WELL: Run("─", Tone.GOOD),
-    State.BLIND: Run("·", Tone.NORMAL),
-    State.AMBER: Run("━", Tone.WARN),
-    State.RED: Run("━", Tone.BAD),
+    None: TextRun("·", Tone.RULE),
+    HealthState.PARTLY_KNOWN: TextRun("╌", Tone.MUTED),
+    HealthState.WELL: TextRun("─", Tone.GOOD),
+    HealthState.BLIND: TextRun("·", Tone.NORMAL),
+    HealthState.AMBER: TextRun("━", Tone.WARN),
+    HealthState.RED: TextRun("━", Tone.BAD),
 }
 """The cell for each state. If several states share a cell, the one listed last wins. None means not observed."""
 _WEIGHT: Final = {state: weight for weight, state in enumerate(_CELLS)}
 LEGEND: Final[Line] = (
-    _CELLS[State.RED], Run(" problem   ", Tone.MUTED), _CELLS[State.WELL],
-    Run(" healthy   ╌ partial data   · unknown", Tone.MUTED),
+    _CELLS[HealthState.RED], TextRun(" problem   ", Tone.MUTED), _CELLS[HealthState.WELL],
+    TextRun(" healthy   ╌ partial data   · unknown", Tone.MUTED),
 )  # fmt: skip
 _LABEL_CELLS: Final = 9
 
 
-def day_bar(glance: Glance, now: float, width: int) -> Line:
+def day_bar(glance: ClusterSummary, now: float, width: int) -> Line:
     """Render the last 24 hours of a cluster's health as a bar of `width` cells.
 
     Cells start at fixed times, so the bar moves by a whole cell or not at all.
     """
     step_s = DAY_S / width
     first = int(now // step_s) - width + 1
-    states: list[State | None] = [None] * width
+    states: list[HealthState | None] = [None] * width
     healthy_s, healthy_until = [0.0] * width, 0.0
     for since, until, state in sorted(_health_intervals(glance, now)):
         begin, end = max(since, now - DAY_S), min(until, now)
         for cell in range(max(0, int(begin // step_s) - first), int(end // step_s) - first + 1):
             states[cell] = max(states[cell], state, key=_WEIGHT.__getitem__)
-            if state is State.WELL:  # Count time that both histories cover only once.
+            if state is HealthState.WELL:  # Count time that both histories cover only once.
                 cell_start = (first + cell) * step_s
                 healthy_s[cell] += max(
                     0.0, min(end, cell_start + step_s) - max(begin, cell_start, healthy_until)
                 )
-        healthy_until = max(healthy_until, end) if state is State.WELL else healthy_until
+        healthy_until = max(healthy_until, end) if state is HealthState.WELL else healthy_until
     for cell, observed_s in enumerate(healthy_s):
-        if states[cell] is State.WELL and min(step_s, now - (first + cell) * step_s) - observed_s > GAP_S:
-            states[cell] = State.PARTLY_KNOWN
+        if (
+            states[cell] is HealthState.WELL
+            and min(step_s, now - (first + cell) * step_s) - observed_s > MAX_GAP_S
+        ):
+            states[cell] = HealthState.PARTLY_KNOWN
     return tuple(
-        Run(_CELLS[state].text * len(list(same)), _CELLS[state].tone) for state, same in groupby(states)
+        TextRun(_CELLS[state].text * len(list(same)), _CELLS[state].tone) for state, same in groupby(states)
     )
 
 
-def _health_intervals(summary: Glance, now: float) -> Iterator[tuple[float, float, State]]:
+def _health_intervals(summary: ClusterSummary, now: float) -> Iterator[tuple[float, float, HealthState]]:
     """Yield `(start, end, state)` for the histories of `ktui watch` and of this list, and for the current worst
     problem.
     """
@@ -72,10 +75,10 @@ def _health_intervals(summary: Glance, now: float) -> Iterator[tuple[float, floa
     # The cluster may report that a problem began before either history did.
     worst = summary.worst
     if worst is not None and worst.since is not None:
-        yield worst.since, now, State.RED if worst.severity is Severity.RED else State.AMBER
+        yield worst.since, now, HealthState.RED if worst.severity is Severity.RED else HealthState.AMBER
 
 
-def hours(times: Times, now: float, width: int) -> str:
+def hour_labels(times: TimeFormatter, now: float, width: int) -> str:
     """Return the line of time labels that goes below a day bar of this width."""
     step_s = DAY_S / width
     first = int(now // step_s) - width + 1

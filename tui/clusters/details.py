@@ -4,23 +4,34 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ktui.adapters.problems.model import Act, Problem
-from ktui.tui.clusters.glance import Glance, Health
+from ktui.adapters.problems.model import Problem, SuggestedAction
+from ktui.tui.clusters.glance import ClusterHealth, ClusterSummary
 from ktui.tui.clusters.rows import figures
-from ktui.tui.clusters.words import LOGS_IN, last_seen
-from ktui.tui.problems.lines import KeyOf, next_phrase, short_effect
-from ktui.tui.problems.verdict import gaps
-from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, next_step, what
-from ktui.tui.text.event_words import consequences, outcome, story_tone, title
+from ktui.tui.clusters.words import LOGIN_PROMPT, last_seen
+from ktui.tui.problems.lines import KeyLookup, next_step_phrase, short_effect
+from ktui.tui.problems.verdict import format_unknown_areas
+from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, next_step, problem_title
+from ktui.tui.text.event_words import (
+    describe_consequences,
+    describe_outcome,
+    event_group_title,
+    event_group_tone,
+)
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.panels.panel import Panel, PanelRow
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit, text_width, wrap_line
 
 
 def cluster_panel(
-    glance: Glance, times: Times, now: float, key: KeyOf, *, size: tuple[int, int], day: Line
+    glance: ClusterSummary,
+    times: TimeFormatter,
+    now: float,
+    key: KeyLookup,
+    *,
+    size: tuple[int, int],
+    day: Line,
 ) -> Panel:
     """Build the panel with the selected cluster's figures, problems, recent events and next step.
 
@@ -28,87 +39,105 @@ def cluster_panel(
     """
     width, rows = size
     about = ", ".join(filter(None, (safe(glance.environment or ""), glance.guard)))
-    head = (Run(safe(glance.name), Tone.TITLE), Run(f"   {about}" if about else "", Tone.ACCENT))
-    notes = (Run(LOGS_IN if glance.health is Health.NEEDS_LOGIN else "press enter to open", Tone.MUTED),)
+    head = (TextRun(safe(glance.name), Tone.TITLE), TextRun(f"   {about}" if about else "", Tone.ACCENT))
+    notes = (
+        TextRun(
+            LOGIN_PROMPT if glance.health is ClusterHealth.NEEDS_LOGIN else "press enter to open", Tone.MUTED
+        ),
+    )
     step = _next_step_line(glance, key)
-    footer = [*((day,) if day else ()), *(((Run("Next: ", Tone.TITLE), *step),) if step else ())]
+    footer = [*((day,) if day else ()), *(((TextRun("Next: ", Tone.TITLE), *step),) if step else ())]
     body_rows = max(0, rows - len(footer))
     if glance.is_answering:
         body = [_figures_line(glance), *_other_problem_lines(glance, body_rows // 2)]
         body += _recent_event_lines(glance, times, now, body_rows - len(body))
     else:
         messages = (safe(glance.reason), last_seen(glance, times, now))
-        body = [part for message in messages if message for part in wrap_line((Run(message),), width)]
+        body = [part for message in messages if message for part in wrap_line((TextRun(message),), width)]
     return Panel(head, notes, tuple(map(PanelRow, [*body[:body_rows], *footer])))
 
 
-def _figures_line(summary: Glance) -> Line:
+def _figures_line(summary: ClusterSummary) -> Line:
     """Return a line with the figures that a narrow table omits: quorum, partitions, disk and Kafka version."""
     cells = figures(summary)
-    runs: list[Run] = []
+    runs: list[TextRun] = []
     for name in ("quorum", "partitions", "disk"):
-        runs += (Run(f"{name} ", Tone.MUTED), cells[name], Run("   "))
+        runs += (TextRun(f"{name} ", Tone.MUTED), cells[name], TextRun("   "))
     return (*runs, cells["kafka"])
 
 
-def _other_problem_lines(summary: Glance, limit: int) -> list[Line]:
+def _other_problem_lines(summary: ClusterSummary, limit: int) -> list[Line]:
     """Return up to `limit` lines for unknown checks and for all problems except the worst, which the cluster's
     row shows.
     """
     lines = [_problem_line(problem) for problem in summary.problems.counted_problems[1 : 1 + limit]]
     if summary.problems.not_known:
-        lines.append((Run(f"Unknown: {gaps(summary.problems)}", Tone.MUTED),))
+        lines.append((TextRun(f"Unknown: {format_unknown_areas(summary.problems)}", Tone.MUTED),))
     return lines[:limit]
 
 
 def _problem_line(problem: Problem) -> Line:
     """Return a line with a problem's severity symbol, title and impact."""
-    heading = Run(f"{SEVERITY_SIGN[problem.severity]} {what(problem)}", SEVERITY_TONE[problem.severity])
-    return heading, Run(f"   {short_effect(problem.effect)}")
+    heading = TextRun(
+        f"{SEVERITY_SIGN[problem.severity]} {problem_title(problem)}", SEVERITY_TONE[problem.severity]
+    )
+    return heading, TextRun(f"   {short_effect(problem.effect)}")
 
 
-def _recent_event_lines(summary: Glance, times: Times, now: float, limit: int) -> Iterator[Line]:
+def _recent_event_lines(
+    summary: ClusterSummary, times: TimeFormatter, now: float, limit: int
+) -> Iterator[Line]:
     """Yield a line for each of the cluster's last `limit` event groups, or a note that there were no events."""
     timeline = summary.picture.timeline
     if limit > 0 and not timeline.stories and timeline.since is not None:
-        yield (Run(f"No events since {times.short(timeline.since, now)}.", Tone.MUTED),)
+        yield (TextRun(f"No events since {times.short(timeline.since, now)}.", Tone.MUTED),)
     for story in timeline.stories[-limit:] if limit > 0 else ():
-        effects = ", ".join(filter(None, (consequences(story), outcome(story, now))))
-        time_label = Run(f"{times.short(story.started_at, now):<10}", Tone.MUTED)
-        yield time_label, Run(title(story), story_tone(story)), Run(f"   {effects}" if effects else "")
+        effects = ", ".join(filter(None, (describe_consequences(story), describe_outcome(story, now))))
+        time_label = TextRun(f"{times.short(story.started_at, now):<10}", Tone.MUTED)
+        yield (
+            time_label,
+            TextRun(event_group_title(story), event_group_tone(story)),
+            TextRun(f"   {effects}" if effects else ""),
+        )
 
 
-def _next_step_line(summary: Glance, key: KeyOf) -> Line:
+def _next_step_line(summary: ClusterSummary, key: KeyLookup) -> Line:
     """Return the suggested next step for a cluster, including the keys that open its console, or an empty line."""
     worst = summary.worst
     if summary.told is not None:
         return ()
     if worst is not None:
-        if worst.next is Act.WAIT or next_step(worst).command is None:
-            return next_phrase(worst, key)
-        first = (Run("enter", Tone.KEY), Run(", then "), Run(key("problems"), Tone.KEY))
-        return first if worst.next is Act.LOOK else (*first, Run(", then "), *next_phrase(worst, key))
-    if summary.health in (Health.SILENT, Health.BAD_PROFILE):
+        if worst.next is SuggestedAction.WAIT or next_step(worst).command is None:
+            return next_step_phrase(worst, key)
+        first = (TextRun("enter", Tone.KEY), TextRun(", then "), TextRun(key("problems"), Tone.KEY))
         return (
-            Run("r", Tone.KEY), Run(" to retry, "), Run("e", Tone.KEY), Run(" to edit the profile, "),
-            Run("x", Tone.KEY), Run(" to hide"),
+            first
+            if worst.next is SuggestedAction.LOOK
+            else (*first, TextRun(", then "), *next_step_phrase(worst, key))
+        )
+    if summary.health in (ClusterHealth.SILENT, ClusterHealth.BAD_PROFILE):
+        return (
+            TextRun("r", Tone.KEY), TextRun(" to retry, "), TextRun("e", Tone.KEY), TextRun(" to edit the profile, "),
+            TextRun("x", Tone.KEY), TextRun(" to hide"),
         )  # fmt: skip
     return ()
 
 
-def others_panel(others: Sequence[Glance], key: KeyOf, *, size: tuple[int, int], has_watcher: bool) -> Panel:
+def others_panel(
+    others: Sequence[ClusterSummary], key: KeyLookup, *, size: tuple[int, int], has_watcher: bool
+) -> Panel:
     """Build the panel with the next step for each of the other clusters, and general hints if they fit."""
     width, rows = size
     steps = [(safe(summary.name), step) for summary in others if (step := _next_step_line(summary, key))]
     name_width = min(max((text_width(name) for name, _ in steps), default=0), width // 4)
-    lines: list[Line] = [(Run(f"{fit(name, name_width)}  ", Tone.TITLE), *step) for name, step in steps][
+    lines: list[Line] = [(TextRun(f"{fit(name, name_width)}  ", Tone.TITLE), *step) for name, step in steps][
         :rows
     ]
     remarks = ["Each cluster uses its own credentials. This list is read-only."]
     remarks += (
         [] if has_watcher else ["Run ktui watch to keep 24 hours of history while this list is closed."]
     )
-    hint_lines = [part for remark in remarks for part in wrap_line((Run(remark, Tone.MUTED),), width)]
+    hint_lines = [part for remark in remarks for part in wrap_line((TextRun(remark, Tone.MUTED),), width)]
     if len(lines) + len(hint_lines) < rows:
         lines += [*([()] if lines else []), *hint_lines]
-    return Panel((Run("Other clusters", Tone.TITLE),), (), tuple(map(PanelRow, lines)))
+    return Panel((TextRun("Other clusters", Tone.TITLE),), (), tuple(map(PanelRow, lines)))

@@ -6,23 +6,28 @@ from dataclasses import field, replace
 from enum import IntEnum
 from typing import Final
 
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.problems.book import ProblemsView
-from ktui.adapters.problems.model import Kind, Problem, Severity
-from ktui.adapters.watching.day import Day, State, Stretch
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity
+from ktui.adapters.watching.day import HealthHistory, HealthPeriod, HealthState
 from ktui.frozen import frozen
 
-OF_GROUPS: Final = (Kind.GROUP_STUCK, Kind.GROUP_LOSING_RECORDS, Kind.GROUP_BEHIND, Kind.OPEN_TRANSACTION)
+GROUP_PROBLEM_KINDS: Final = (
+    ProblemKind.GROUP_STUCK,
+    ProblemKind.GROUP_LOSING_RECORDS,
+    ProblemKind.GROUP_BEHIND,
+    ProblemKind.OPEN_TRANSACTION,
+)
 NEEDS_LOGIN: Final = "authentication required"
-FIRST_LOOK_S: Final = 15.0
+INITIAL_POLL_S: Final = 15.0
 """The longest time for which a cluster that has started to respond is polled as often as in a console."""
-FOUND_OUT_S: Final = 180.0
+GROUP_WARMUP_S: Final = 180.0
 """The time after which the list knows as much about groups as `ktui watch`. A stuck group takes a minute or two
 to detect.
 """
 
 
-class Health(IntEnum):
+class ClusterHealth(IntEnum):
     """The overall health of a cluster, in the order of the list: worst first."""
 
     RED = 0
@@ -37,39 +42,39 @@ class Health(IntEnum):
     WELL = 7
 
 
-STATES: Final = {
-    Health.RED: State.RED,
-    Health.AMBER: State.AMBER,
-    Health.SILENT: State.BLIND,
-    Health.PARTLY_KNOWN: State.PARTLY_KNOWN,
-    Health.WELL: State.WELL,
+HISTORY_STATES: Final = {
+    ClusterHealth.RED: HealthState.RED,
+    ClusterHealth.AMBER: HealthState.AMBER,
+    ClusterHealth.SILENT: HealthState.BLIND,
+    ClusterHealth.PARTLY_KNOWN: HealthState.PARTLY_KNOWN,
+    ClusterHealth.WELL: HealthState.WELL,
 }
 """The state that the 24-hour history stores for each health value."""
 
 
 @frozen
-class Glance:
+class ClusterSummary:
     """The health, latest state and history of one cluster, as shown in the cluster list."""
 
     name: str
-    health: Health = Health.CONNECTING
+    health: ClusterHealth = ClusterHealth.CONNECTING
     environment: str | None = None
     guard: str = ""
     """A label for the cluster's write protection, such as `read-only`."""
-    picture: ClusterPicture = field(default_factory=ClusterPicture)
+    picture: ClusterState = field(default_factory=ClusterState)
     """The last known cluster state. It is current only if `is_answering` is set."""
-    problems: ProblemsView = field(default_factory=lambda: ClusterPicture().problems)
+    problems: ProblemsSnapshot = field(default_factory=lambda: ClusterState().problems)
     """The cluster's problems, with the snoozed ones marked."""
     is_answering: bool = False
     trouble: str = ""
     """A short label for why the cluster cannot be checked, such as `not responding`."""
     reason: str = ""
     """The full explanation of `trouble`."""
-    day: Day = field(default_factory=Day)
+    day: HealthHistory = field(default_factory=HealthHistory)
     """The health history that this process has observed."""
-    watcher: Day = field(default_factory=Day)
+    watcher: HealthHistory = field(default_factory=HealthHistory)
     """The health history that `ktui watch` has recorded."""
-    told: Stretch | None = None
+    told: HealthPeriod | None = None
     """A problem that `ktui watch` reports and that this process cannot see, or not yet."""
     hour: tuple[float | None, ...] = ()
     """The messages per second for each minute of the last hour, oldest first."""
@@ -82,56 +87,57 @@ class Glance:
     @property
     def needs_attention(self) -> bool:
         """Return whether the cluster's health is critical or warning."""
-        return self.health <= Health.AMBER
+        return self.health <= ClusterHealth.AMBER
 
 
-def health_of(problems: ProblemsView) -> Health:
+def health_from_problems(problems: ProblemsSnapshot) -> ClusterHealth:
     """Return the health of a responding cluster, given its problems."""
     if problems.worst is not None:
-        return Health.RED if problems.worst.severity is Severity.RED else Health.AMBER
-    return Health.PARTLY_KNOWN if problems.not_known else Health.WELL
+        return ClusterHealth.RED if problems.worst.severity is Severity.RED else ClusterHealth.AMBER
+    return ClusterHealth.PARTLY_KNOWN if problems.not_known else ClusterHealth.WELL
 
 
-def with_watcher(glance: Glance, watcher: Day, now: float) -> Glance:
+def merge_watcher_history(glance: ClusterSummary, watcher: HealthHistory, now: float) -> ClusterSummary:
     """Add the `ktui watch` history to a summary, and adopt its problem if that is worse than this process can
     see yet.
     """
     glance, reported = replace(glance, watcher=watcher), watcher.current(now)
     if (
         reported is None
-        or reported.state not in (State.RED, State.AMBER)
+        or reported.state not in (HealthState.RED, HealthState.AMBER)
         or reported.key in glance.problems.by_key
     ):
         return glance
     if glance.is_answering:
         observed = glance.day.stretches
-        outage_ends = [stretch.until for stretch in observed if stretch.state is State.BLIND]
-        is_early = not observed or now - max(outage_ends, default=observed[0].since) < FOUND_OUT_S
-        knows_more = is_early and (reported.key or "").partition(":")[0] in OF_GROUPS
+        outage_ends = [stretch.until for stretch in observed if stretch.state is HealthState.BLIND]
+        is_early = not observed or now - max(outage_ends, default=observed[0].since) < GROUP_WARMUP_S
+        knows_more = is_early and (reported.key or "").partition(":")[0] in GROUP_PROBLEM_KINDS
     else:
-        knows_more = glance.health is not Health.SILENT
-    health = Health.RED if reported.state is State.RED else Health.AMBER
+        knows_more = glance.health is not ClusterHealth.SILENT
+    health = ClusterHealth.RED if reported.state is HealthState.RED else ClusterHealth.AMBER
     return replace(glance, health=health, told=reported) if knows_more and health < glance.health else glance
 
 
-def since_of(glance: Glance, now: float) -> tuple[float | None, bool]:
+def health_since(glance: ClusterSummary, now: float) -> tuple[float | None, bool]:
     """Return when the current health state began, or None, and whether it may have begun earlier.
 
     The time comes from the best source: the problem itself or one of the two histories.
     """
     if glance.told is not None:
-        return began(glance.watcher, now, glance.told.state, glance.told.key) or (None, True)
-    worst, state = glance.worst, STATES.get(glance.health)
+        return state_began_at(glance.watcher, now, glance.told.state, glance.told.key) or (None, True)
+    worst, state = glance.worst, HISTORY_STATES.get(glance.health)
     if worst is not None and not worst.is_at_least:
         return worst.since, False
     key = None if worst is None else worst.key
     candidates = [] if worst is None or worst.since is None else [(worst.since, True)]
-    candidates += filter(None, (began(day, now, state, key) for day in (glance.day, glance.watcher)))
-    if worst is None and state is State.WELL:
+    candidates += filter(None, (state_began_at(day, now, state, key) for day in (glance.day, glance.watcher)))
+    if worst is None and state is HealthState.WELL:
         # Either history may contain a problem that the other missed.
         recent = (stretch for day in (glance.day, glance.watcher) for stretch in day.stretches[-2:])
         ended = max(
-            (stretch.until for stretch in recent if stretch.state in (State.RED, State.AMBER)), default=0.0
+            (stretch.until for stretch in recent if stretch.state in (HealthState.RED, HealthState.AMBER)),
+            default=0.0,
         )
         candidates = [
             (since, is_lower_bound) if since >= ended else (ended, False)
@@ -140,7 +146,9 @@ def since_of(glance: Glance, now: float) -> tuple[float | None, bool]:
     return min(candidates, default=(None, True))
 
 
-def began(day: Day, now: float, state: State | None, key: str | None) -> tuple[float, bool] | None:
+def state_began_at(
+    day: HealthHistory, now: float, state: HealthState | None, key: str | None
+) -> tuple[float, bool] | None:
     """Return when a history entered `state`, and whether the state may have begun earlier.
 
     Return None if the history's current state or problem key is different. A problem may have been hidden by a
@@ -152,11 +160,11 @@ def began(day: Day, now: float, state: State | None, key: str | None) -> tuple[f
     before = day.stretches[-2] if len(day.stretches) > 1 else None
     if before is None or before.until < last.since:
         return last.since, True
-    was_healthy = before.state is State.WELL and before.until - before.since > FIRST_LOOK_S
+    was_healthy = before.state is HealthState.WELL and before.until - before.since > INITIAL_POLL_S
     return last.since, key is not None and not was_healthy
 
 
-def worst_first(glance: Glance) -> tuple[int, int, str]:
+def worst_first(glance: ClusterSummary) -> tuple[int, int, str]:
     """Return a sort key that orders clusters by health, then by most unavailable partitions.
 
     Ties are ordered by name, so that rows do not move around.

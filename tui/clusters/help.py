@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.tui.clusters.glance import Health
-from ktui.tui.clusters.words import SIGNS
+from ktui.tui.clusters.glance import ClusterHealth
+from ktui.tui.clusters.words import HEALTH_SYMBOLS
 from ktui.widgets.forms.confirm import Notice
-from ktui.widgets.text.cells import Run, Tone, line
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 _MEANINGS: Final = {
-    Health.RED: "critical: clients cannot read or write",
-    Health.AMBER: "warning: at risk from another failure, or getting worse",
-    Health.SILENT: "not responding, or authentication required",
-    Health.PARTLY_KNOWN: "no problems found, but some checks were not possible",
-    Health.WELL: "healthy (2h+ means for at least two hours)",
+    ClusterHealth.RED: "critical: clients cannot read or write",
+    ClusterHealth.AMBER: "warning: at risk from another failure, or getting worse",
+    ClusterHealth.SILENT: "not responding, or authentication required",
+    ClusterHealth.PARTLY_KNOWN: "no problems found, but some checks were not possible",
+    ClusterHealth.WELL: "healthy (2h+ means for at least two hours)",
 }
 _KEYS: Final = {
     "enter": "open the cluster (:clusters returns to this list)",
@@ -32,6 +32,8 @@ _KEYS: Final = {
 
 def clusters_help() -> Notice:
     """Build the dialog that explains the list's health symbols and keys."""
-    symbols = (line(SIGNS[health], f"      {description}") for health, description in _MEANINGS.items())
-    keys = (line(Run(f"{key:<7}", Tone.KEY), description) for key, description in _KEYS.items())
+    symbols = (
+        line(HEALTH_SYMBOLS[health], f"      {description}") for health, description in _MEANINGS.items()
+    )
+    keys = (line(TextRun(f"{key:<7}", Tone.KEY), description) for key, description in _KEYS.items())
     return Notice("Help", "All clusters, worst first. This list is read-only.", (*symbols, (), *keys))

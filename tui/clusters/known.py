@@ -9,7 +9,7 @@ from dataclasses import replace
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.feed import Feed
 from ktui.aliases import method_aliases
-from ktui.tui.clusters.glance import Glance
+from ktui.tui.clusters.glance import ClusterSummary
 from ktui.tui.clusters.watched import WatchedCluster
 from ktui.tui.profiles.config import Config
 from ktui.tui.profiles.profile import Profile
@@ -37,7 +37,7 @@ class KnownClusters:
         """Return the names of the profiles that are not being polled."""
         return [name for name in self.config.profiles if name not in self.by_name]
 
-    def summaries(self, now: float) -> list[Glance]:
+    def summaries(self, now: float) -> list[ClusterSummary]:
         """Return the current summary of every cluster."""
         return [cluster.summary(now) for cluster in self.by_name.values()]
 

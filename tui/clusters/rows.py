@@ -6,36 +6,36 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
-from ktui.adapters.cluster.problems.quorum_lag import behind
-from ktui.adapters.problems.model import Kind, Severity
+from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
+from ktui.adapters.problems.model import ProblemKind, Severity
 from ktui.tui.clusters.day_bar import day_bar
-from ktui.tui.clusters.glance import OF_GROUPS, Glance
-from ktui.tui.clusters.watched import MINUTES
-from ktui.tui.clusters.words import SIGNS, meaning, verdict
+from ktui.tui.clusters.glance import GROUP_PROBLEM_KINDS, ClusterSummary
+from ktui.tui.clusters.watched import HISTORY_MINUTES
+from ktui.tui.clusters.words import HEALTH_SYMBOLS, status_detail, status_line
 from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE
-from ktui.tui.text.application_rate import written
+from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.formats import UNKNOWN, number, rate
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import Times
-from ktui.tui.text.words import MODE_WORD
-from ktui.widgets.charts.sparklines import SparkShape, coloured, spark
-from ktui.widgets.tables.columns import Placed, lay_out
-from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, Run, Tone
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.text.words import MODE_LABELS
+from ktui.widgets.charts.sparklines import SparkShape, colour_sparkline, render_sparkline
+from ktui.widgets.tables.columns import PlacedColumn, lay_out
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone
 from ktui.widgets.text.fitting import cut_start, fit_line, text_width
 
 GUTTER: Final = 3
 """The width of the left margin, which holds the selection mark, the health symbol and a space."""
 DAY_CELLS: Final = 24
 _SPARK_CELLS: Final = 15
-_UNKNOWN_CELL: Final = Run(UNKNOWN, Tone.MUTED)
+_UNKNOWN_CELL: Final = TextRun(UNKNOWN, Tone.MUTED)
 
 
-def name_width(glances: Sequence[Glance], width: int) -> int:
+def name_width(glances: Sequence[ClusterSummary], width: int) -> int:
     """Return the width of the longest cluster name, capped at a fifth of the screen width."""
     return min(max((text_width(safe(summary.name)) for summary in glances), default=0), width // 5)
 
 
-def columns(names: int, width: int, *, with_day: bool) -> tuple[Placed, ...]:
+def columns(names: int, width: int, *, with_day: bool) -> tuple[PlacedColumn, ...]:
     """Lay out the table's columns for a screen width. `names` is the width of the cluster names.
 
     `with_day` adds a column for the 24-hour bar, for screens that have no space for the bars below the table.
@@ -56,14 +56,16 @@ def columns(names: int, width: int, *, with_day: bool) -> tuple[Placed, ...]:
     return lay_out(specs, width - GUTTER)
 
 
-def header(placed: Sequence[Placed]) -> Line:
+def header(placed: Sequence[PlacedColumn]) -> Line:
     """Return the line of column headings."""
-    return Run(" " * GUTTER), *_join_cells(
-        placed, {column.spec.key: Run(column.spec.title, Tone.MUTED) for column in placed}
+    return TextRun(" " * GUTTER), *_join_cells(
+        placed, {column.spec.key: TextRun(column.spec.title, Tone.MUTED) for column in placed}
     )
 
 
-def cluster_lines(glance: Glance, placed: Sequence[Placed], times: Times, now: float) -> list[Line]:
+def cluster_lines(
+    glance: ClusterSummary, placed: Sequence[PlacedColumn], times: TimeFormatter, now: float
+) -> list[Line]:
     """Return a cluster's table row, and a second line with an explanation if there is one.
 
     The first cell of each line is reserved for the selection mark.
@@ -71,32 +73,34 @@ def cluster_lines(glance: Glance, placed: Sequence[Placed], times: Times, now: f
     widths = {column.spec.key: column.width for column in placed}
     cells: dict[str, Cell] = {
         **figures(glance),
-        "name": Run(cut_start(safe(glance.name), widths["name"] - 1), Tone.TITLE),
-        "verdict": verdict(glance, times, now, widths["verdict"]),
+        "name": TextRun(cut_start(safe(glance.name), widths["name"] - 1), Tone.TITLE),
+        "verdict": status_line(glance, times, now, widths["verdict"]),
     }
     if "hour" in widths:
-        shape = SparkShape(per_cell=MINUTES // _SPARK_CELLS, newest=int(now // 60))
-        cells["hour"] = coloured(spark(glance.hour, _SPARK_CELLS, shape=shape))
+        shape = SparkShape(per_cell=HISTORY_MINUTES // _SPARK_CELLS, newest=int(now // 60))
+        cells["hour"] = colour_sparkline(render_sparkline(glance.hour, _SPARK_CELLS, shape=shape))
     if "day" in widths:
         cells["day"] = day_bar(glance, now, DAY_CELLS)
-    lines = [(Run(" "), SIGNS[glance.health], Run(" "), *_join_cells(placed, cells))]
-    if explanation := meaning(glance):
-        lines.append((Run(" "), Run(" " * (GUTTER + widths["name"])), Run(explanation, Tone.MUTED)))
+    lines = [(TextRun(" "), HEALTH_SYMBOLS[glance.health], TextRun(" "), *_join_cells(placed, cells))]
+    if explanation := status_detail(glance):
+        lines.append(
+            (TextRun(" "), TextRun(" " * (GUTTER + widths["name"])), TextRun(explanation, Tone.MUTED))
+        )
     return lines
 
 
-def _join_cells(placed: Sequence[Placed], cells: Mapping[str, Cell]) -> Line:
+def _join_cells(placed: Sequence[PlacedColumn], cells: Mapping[str, Cell]) -> Line:
     """Fit each cell to its column and join the cells into one line."""
-    runs: list[Run] = []
+    runs: list[TextRun] = []
     for column in placed:
         cell = cells[column.spec.key]
-        if column.spec.title.startswith(" ") and isinstance(cell, Run) and cell.text != column.spec.title:
-            cell = Run(f" {cell.text}", cell.tone)  # Separate text from the number before it.
-        runs += (*fit_line(cell, column.width, column.spec.align), Run(" "))
+        if column.spec.title.startswith(" ") and isinstance(cell, TextRun) and cell.text != column.spec.title:
+            cell = TextRun(f" {cell.text}", cell.tone)  # Separate text from the number before it.
+        runs += (*fit_line(cell, column.width, column.spec.align), TextRun(" "))
     return tuple(runs[:-1])
 
 
-def figures(glance: Glance) -> Mapping[str, Run]:
+def figures(glance: ClusterSummary) -> Mapping[str, TextRun]:
     """Return a cluster's statistics cells by column key. If it is not responding, only its Kafka version and
     mode are shown.
     """
@@ -106,31 +110,31 @@ def figures(glance: Glance) -> Mapping[str, Run]:
         return {**unknown, "kafka": _version_cell(snapshot)}
     up = sum(broker.state is BrokerState.UP for broker in snapshot.brokers)
     return {
-        "brokers": Run(
+        "brokers": TextRun(
             f"{up}/{len(snapshot.brokers)}", Tone.NORMAL if up == len(snapshot.brokers) else Tone.WARN
         ),
         "quorum": _quorum_cell(snapshot),
         "partitions": _partitions_cell(snapshot),
         "groups": _groups_cell(glance),
-        "rate": Run(rate(written(glance.picture.rates).by_applications)),
+        "rate": TextRun(rate(split_produce_rate(glance.picture.rates).by_applications)),
         "disk": _disk_cell(glance),
         "kafka": _version_cell(snapshot),
     }
 
 
-def _quorum_cell(snapshot: ClusterSnapshot) -> Run:
+def _quorum_cell(snapshot: ClusterSnapshot) -> TextRun:
     """Return the cell that shows how many KRaft voters are caught up, or "lost" if there is no controller."""
     if snapshot.has_no_controller:
-        return Run("lost", Tone.BAD)
+        return TextRun("lost", Tone.BAD)
     if snapshot.mode is Mode.ZOOKEEPER:
-        return Run("-", Tone.MUTED)
+        return TextRun("-", Tone.MUTED)
     if snapshot.quorum is None or snapshot.controller is None:
         return _UNKNOWN_CELL
-    voters, lagging = len(snapshot.quorum.voters), len(behind(snapshot))
-    return Run(f"{voters - lagging} of {voters}", Tone.WARN if lagging else Tone.NORMAL)
+    voters, lagging = len(snapshot.quorum.voters), len(lagging_voters(snapshot))
+    return TextRun(f"{voters - lagging} of {voters}", Tone.WARN if lagging else Tone.NORMAL)
 
 
-def _partitions_cell(snapshot: ClusterSnapshot) -> Run:
+def _partitions_cell(snapshot: ClusterSnapshot) -> TextRun:
     """Return the cell with the partition count, and with the number of unhealthy partitions if there are any."""
     if not snapshot.knows_topics:
         return _UNKNOWN_CELL
@@ -140,13 +144,13 @@ def _partitions_cell(snapshot: ClusterSnapshot) -> Run:
     if health.troubled:
         return _affected_count_cell(health.troubled, Severity.AMBER, count)
     if not (snapshot.knows_min_isr_counts and snapshot.knows_replicas):
-        return Run(f"{UNKNOWN} of {count}", Tone.MUTED)
-    return _UNKNOWN_CELL if health.not_loaded else Run(f"{count} ok", Tone.MUTED)
+        return TextRun(f"{UNKNOWN} of {count}", Tone.MUTED)
+    return _UNKNOWN_CELL if health.not_loaded else TextRun(f"{count} ok", Tone.MUTED)
 
 
-def _groups_cell(summary: Glance) -> Run:
+def _groups_cell(summary: ClusterSummary) -> TextRun:
     """Return the cell with the consumer group count, and with the number of groups that have problems."""
-    groups, problems = summary.picture.groups, summary.problems.of(*OF_GROUPS)
+    groups, problems = summary.picture.groups, summary.problems.of(*GROUP_PROBLEM_KINDS)
     count = number(len(groups.by_name))
     if problems:
         severity = (
@@ -156,16 +160,16 @@ def _groups_cell(summary: Glance) -> Run:
     if not groups.is_listed:
         return _UNKNOWN_CELL
     if "groups" in summary.problems.not_known:
-        return Run(f"{UNKNOWN} of {count}", Tone.MUTED) if groups.by_name else _UNKNOWN_CELL
-    return Run(f"{count} ok" if groups.by_name else "none", Tone.MUTED)
+        return TextRun(f"{UNKNOWN} of {count}", Tone.MUTED) if groups.by_name else _UNKNOWN_CELL
+    return TextRun(f"{count} ok" if groups.by_name else "none", Tone.MUTED)
 
 
-def _affected_count_cell(affected: int, severity: Severity, count: str) -> Run:
+def _affected_count_cell(affected: int, severity: Severity, count: str) -> TextRun:
     """Return a cell such as "3 ▲ of 120", in the color of the severity."""
-    return Run(f"{number(affected)} {SEVERITY_SIGN[severity]} of {count}", SEVERITY_TONE[severity])
+    return TextRun(f"{number(affected)} {SEVERITY_SIGN[severity]} of {count}", SEVERITY_TONE[severity])
 
 
-def _disk_cell(summary: Glance) -> Run:
+def _disk_cell(summary: ClusterSummary) -> TextRun:
     """Return the cell with the usage of the cluster's fullest log directory as a percentage."""
     used = [
         1 - directory.usable_bytes / directory.total_bytes
@@ -173,15 +177,15 @@ def _disk_cell(summary: Glance) -> Run:
         for directory in directories
         if directory.total_bytes and directory.usable_bytes is not None
     ]
-    full = summary.problems.of(Kind.DISK_FULL)
+    full = summary.problems.of(ProblemKind.DISK_FULL)
     return (
-        Run(f"{max(used):.0%}", SEVERITY_TONE[full[0].severity] if full else Tone.MUTED)
+        TextRun(f"{max(used):.0%}", SEVERITY_TONE[full[0].severity] if full else Tone.MUTED)
         if used
         else _UNKNOWN_CELL
     )
 
 
-def _version_cell(snapshot: ClusterSnapshot) -> Run:
+def _version_cell(snapshot: ClusterSnapshot) -> TextRun:
     """Return the cell with the brokers' Kafka version and the metadata mode."""
     if snapshot.mode is Mode.UNKNOWN:
         return _UNKNOWN_CELL
@@ -189,4 +193,4 @@ def _version_cell(snapshot: ClusterSnapshot) -> Run:
     version = (
         "mixed " if len(versions) > 1 else "".join(f"{safe(broker_version)} " for broker_version in versions)
     )
-    return Run(f"{version}{MODE_WORD[snapshot.mode]}", Tone.MUTED)
+    return TextRun(f"{version}{MODE_LABELS[snapshot.mode]}", Tone.MUTED)

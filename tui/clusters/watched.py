@@ -13,49 +13,54 @@ from itertools import islice
 from typing import Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.problems.brokers import unreachable
-from ktui.adapters.common.errors import AdapterError, LoginRefused, NeedsLogin, WrongCluster
-from ktui.adapters.groups.rounds import LEAST_ROUND_S, ROUND_S
-from ktui.adapters.groups.view import NOTHING, GroupsView, Wanted
+from ktui.adapters.cluster.problems.brokers import check_cluster_unreachable
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthenticationError,
+    PromptRequiredError,
+    WrongClusterError,
+)
+from ktui.adapters.groups.rounds import MAX_CYCLE_S, MIN_CYCLE_S
+from ktui.adapters.groups.view import NO_INTEREST, GroupInterest, GroupsSnapshot
 from ktui.adapters.groups.watcher import IDLE_STEP_S
 from ktui.adapters.live.advice import with_advice
-from ktui.adapters.live.connect import Cluster
+from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.live.feed import Feed
 from ktui.adapters.live.one_round import TOPICS
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.watching.day import WRITTEN_S, Day, read_day
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.watching.day import SAVE_INTERVAL_S, HealthHistory, read_health_history
 from ktui.aliases import method_aliases
 from ktui.tui.clusters.glance import (
-    FIRST_LOOK_S,
+    HISTORY_STATES,
+    INITIAL_POLL_S,
     NEEDS_LOGIN,
-    STATES,
-    Glance,
-    Health,
-    health_of,
-    with_watcher,
+    ClusterHealth,
+    ClusterSummary,
+    health_from_problems,
+    merge_watcher_history,
 )
-from ktui.tui.console.put_off import PutOff, default_path
-from ktui.tui.problems.words import what
-from ktui.tui.profiles.opening import unattended_target
+from ktui.tui.console.put_off import SnoozedProblems, default_snooze_path
+from ktui.tui.problems.words import problem_title
+from ktui.tui.profiles.opening import unattended_connection_config
 from ktui.tui.profiles.profile import Profile
-from ktui.tui.text.application_rate import written
-from ktui.tui.text.header import silence
+from ktui.tui.text.application_rate import split_produce_rate
+from ktui.tui.text.header import stale_age
 
 log = logging.getLogger(__name__)
 
 PERIOD_S: Final = 10.0
 """The list's polling interval for data that a console polls every second."""
 CONNECTORS_PACE: Final = 5.0
-GROUPS_ROUND_S: Final = 3.0
+GROUP_CYCLE_PER_CLUSTER_S: Final = 3.0
 """The length of a group poll cycle for each cluster in the list. Reading groups is most of the list's cost."""
-FIRST_GROUPS: Final = 200
+INITIAL_GROUPS: Final = 200
 """The number of groups that are read during the initial poll. The others are read in rotation."""
-PATIENCE_S: Final = 3.0
+FIRST_RESPONSE_TIMEOUT_S: Final = 3.0
 """The time after which a cluster is shown as not responding, long before its requests time out."""
-MINUTES: Final = 60
-NO_ANSWER: Final = "not responding"
-REFUSES_LOGIN: Final = "authentication failed"
-_UNREACHABLE: Final = (Health.SILENT, Health.NEEDS_LOGIN)
+HISTORY_MINUTES: Final = 60
+NOT_RESPONDING: Final = "not responding"
+AUTHENTICATION_FAILED: Final = "authentication failed"
+_UNREACHABLE: Final = (ClusterHealth.SILENT, ClusterHealth.NEEDS_LOGIN)
 
 
 @method_aliases(ask="start_feed", ask_again="refresh", glance="summary")
@@ -75,16 +80,16 @@ class WatchedCluster:
         self.among = 1
         """The number of clusters in the list."""
         self._on_news = on_news
-        self._summary = Glance(name)
+        self._summary = ClusterSummary(name)
         self._failure: AdapterError | None = None
-        self._snoozed = PutOff(default_path())
+        self._snoozed = SnoozedProblems(default_snooze_path())
         self._rates_by_minute: dict[int, float] = {}
         self._began_at = time.monotonic()
         self._first_response_at: float | None = None
         self._is_lent = False
         self._is_slow = False
-        self._wanted = NOTHING
-        self._watcher = Day()
+        self._wanted = NO_INTEREST
+        self._watcher = HealthHistory()
         self._watcher_read_at: float | None = None
         self._feed_lock = threading.Lock()
         self._attempt_count = 0
@@ -97,14 +102,14 @@ class WatchedCluster:
         if self.profile is not None:
             self._attempt_count += 1
             self._failure, self._began_at = None, time.monotonic()
-            self._summary = replace(self._summary, health=Health.CONNECTING, trouble="", reason="")
+            self._summary = replace(self._summary, health=ClusterHealth.CONNECTING, trouble="", reason="")
             work = partial(self._connect, self.profile, self._attempt_count)
             threading.Thread(target=work, name=f"open {self.name}", daemon=True).start()
 
     def _connect(self, profile: Profile, attempt: int) -> None:
         """Create and start the feed unless a newer attempt has begun. Save any error for display."""
         try:
-            feed = Feed(unattended_target(profile))
+            feed = Feed(unattended_connection_config(profile))
         except AdapterError as error:
             self._failure = error
         except Exception as error:  # An uncaught error on this thread would print over the screen.
@@ -124,13 +129,13 @@ class WatchedCluster:
     def _attach(self, feed: Feed) -> None:
         """Make `feed` this cluster's feed, and subscribe to its states."""
         self.feed, self._failure, self._began_at = feed, None, time.monotonic()
-        self._first_response_at, self._is_slow, self._wanted = None, False, NOTHING
+        self._first_response_at, self._is_slow, self._wanted = None, False, NO_INTEREST
         feed.witness = partial(self._handle_state, feed)
 
-        async def update_history(cluster: Cluster) -> None:
+        async def update_history(cluster: LiveCluster) -> None:
             """Update the history periodically, because an unresponsive cluster publishes no new states."""
             while True:
-                await asyncio.sleep(WRITTEN_S)
+                await asyncio.sleep(SAVE_INTERVAL_S)
                 self._handle_state(feed, cluster.pictures.picture)
 
         feed.submit(update_history)
@@ -143,13 +148,13 @@ class WatchedCluster:
             self.close()
             self._attach(feed)
         else:
-            feed.look_at_groups(NOTHING)
+            feed.look_at_groups(NO_INTEREST)
             feed.retry_now()
             feed.pace(1.0)
 
-            async def restore_group_cycle(cluster: Cluster) -> None:
+            async def restore_group_cycle(cluster: LiveCluster) -> None:
                 """Restore the console's poll cycle for groups."""
-                _set_group_cycle(cluster, LEAST_ROUND_S)
+                _set_group_cycle(cluster, MIN_CYCLE_S)
 
             feed.submit(restore_group_cycle)
 
@@ -164,12 +169,12 @@ class WatchedCluster:
             target.via.disable_prompts()
         feed.look_at(())
         feed.pin(())
-        feed.look_at_groups(NOTHING)
-        self._snoozed = PutOff(default_path())
-        self._is_lent, self._is_slow, self._wanted = False, False, NOTHING
+        feed.look_at_groups(NO_INTEREST)
+        self._snoozed = SnoozedProblems(default_snooze_path())
+        self._is_lent, self._is_slow, self._wanted = False, False, NO_INTEREST
         feed.start(lambda picture: None)
 
-        async def handle_latest_state(cluster: Cluster) -> None:
+        async def handle_latest_state(cluster: LiveCluster) -> None:
             """Update the summary from the latest cluster state."""
             self._handle_state(feed, cluster.pictures.picture)
 
@@ -197,7 +202,7 @@ class WatchedCluster:
 
     # Feed updates
 
-    def _handle_state(self, feed: Feed, picture: ClusterPicture) -> None:
+    def _handle_state(self, feed: Feed, picture: ClusterState) -> None:
         """Update the summary and history from a new state, adjust the polling rate and report health changes."""
         if feed is not self.feed:
             return
@@ -205,8 +210,8 @@ class WatchedCluster:
         problems = self._snoozed.apply_to(picture.problems, picture.snapshot.cluster_id or self.name)
         summary = _evaluate_health(replace(before, picture=picture, problems=problems), feed)
         worst = summary.worst
-        if (state := STATES.get(summary.health)) is not None:
-            problem_details = (None, None) if worst is None else (worst.key, what(worst))
+        if (state := HISTORY_STATES.get(summary.health)) is not None:
+            problem_details = (None, None) if worst is None else (worst.key, problem_title(worst))
             summary = replace(summary, day=summary.day.with_observation(now, state, *problem_details))
         self._summary = summary = replace(summary, hour=self._update_hourly_rates(summary, now))
         if self._is_first_login_rejected(feed):
@@ -227,7 +232,7 @@ class WatchedCluster:
         Such credentials are not retried automatically, because many profiles may share an account that failures
         would lock.
         """
-        is_refused = isinstance(feed.cluster.poll.last_error(), LoginRefused)
+        is_refused = isinstance(feed.cluster.poll.last_error(), AuthenticationError)
         return is_refused and feed.heard_at() is None and self.profile is not None and not self._is_lent
 
     def _give_up(self, feed: Feed) -> None:
@@ -238,45 +243,48 @@ class WatchedCluster:
                 feed.stop(0)
         self._on_news()
 
-    def _update_hourly_rates(self, summary: Glance, now: float) -> tuple[float | None, ...]:
+    def _update_hourly_rates(self, summary: ClusterSummary, now: float) -> tuple[float | None, ...]:
         """Record the current message rate, and return the rate for each minute of the last hour."""
         minute = int(now // 60)
-        rate = written(summary.picture.rates).by_applications if summary.is_answering else None
+        rate = split_produce_rate(summary.picture.rates).by_applications if summary.is_answering else None
         if rate is not None:
             self._rates_by_minute[minute] = rate
-        window = range(minute - MINUTES + 1, minute + 1)
-        if len(self._rates_by_minute) > MINUTES:
+        window = range(minute - HISTORY_MINUTES + 1, minute + 1)
+        if len(self._rates_by_minute) > HISTORY_MINUTES:
             self._rates_by_minute = {
                 index: value for index, value in self._rates_by_minute.items() if index in window
             }
         first = min(self._rates_by_minute, default=minute + 1)
         return tuple(self._rates_by_minute.get(index) for index in window if index >= first)
 
-    def _advance_initial_poll(self, feed: Feed, summary: Glance) -> None:
+    def _advance_initial_poll(self, feed: Feed, summary: ClusterSummary) -> None:
         """Poll at a console's rate and load the first groups until everything has been read once, then slow down."""
         state, now = summary.picture, time.monotonic()
-        if summary.health is Health.CONNECTING:
+        if summary.health is ClusterHealth.CONNECTING:
             return
         self._first_response_at = self._first_response_at or now
-        is_over = not summary.is_answering or now - self._first_response_at > FIRST_LOOK_S
-        wanted = NOTHING if is_over else _pending_groups(state.groups)
+        is_over = not summary.is_answering or now - self._first_response_at > INITIAL_POLL_S
+        wanted = NO_INTEREST if is_over else _pending_groups(state.groups)
         if wanted != self._wanted:
             self._wanted = wanted
             feed.look_at_groups(wanted)
-        if is_over or (wanted.is_nothing and written(state.rates).by_applications is not None):
+        if is_over or (wanted.is_nothing and split_produce_rate(state.rates).by_applications is not None):
             self._is_slow = True
             _slow_down(feed.cluster, self.among)
 
     # Summary for the list
 
-    def summary(self, now: float) -> Glance:
+    def summary(self, now: float) -> ClusterSummary:
         """Return the cluster's current summary, merged with the `ktui watch` history. `now` is in seconds since
         the epoch.
         """
         feed, summary = self.feed, self._summary
         if feed is not None:
             summary = _evaluate_health(summary, feed)
-            if summary.health is Health.CONNECTING and time.monotonic() - self._began_at > PATIENCE_S:
+            if (
+                summary.health is ClusterHealth.CONNECTING
+                and time.monotonic() - self._began_at > FIRST_RESPONSE_TIMEOUT_S
+            ):
                 summary = (
                     summary
                     if summary.picture.snapshot.brokers_loaded
@@ -290,7 +298,7 @@ class WatchedCluster:
             environment=None if source is None else source.environment,
             guard=self._write_protection_label(),
         )
-        return with_watcher(summary, self._read_watcher_history(), now)
+        return merge_watcher_history(summary, self._read_watcher_history(), now)
 
     def _write_protection_label(self) -> str:
         """Return a label such as "read-only" or "changes locked", or an empty string if there is no protection."""
@@ -303,12 +311,12 @@ class WatchedCluster:
             return "changes locked"
         return "changes UNLOCKED" if replace(target, allows_writes=False).is_locked else ""
 
-    def _read_watcher_history(self) -> Day:
+    def _read_watcher_history(self) -> HealthHistory:
         """Return the 24-hour history that `ktui watch` recorded, rereading it periodically."""
         now = time.monotonic()
-        is_due = self._watcher_read_at is None or now - self._watcher_read_at >= WRITTEN_S / 3
+        is_due = self._watcher_read_at is None or now - self._watcher_read_at >= SAVE_INTERVAL_S / 3
         if self.profile is not None and is_due:
-            self._watcher, self._watcher_read_at = read_day(self.profile.name), now
+            self._watcher, self._watcher_read_at = read_health_history(self.profile.name), now
         return self._watcher
 
     @property
@@ -318,11 +326,11 @@ class WatchedCluster:
         """
         if (feed := self.feed) is None:
             return None
-        is_refused = isinstance(feed.cluster.poll.last_error(), LoginRefused)
+        is_refused = isinstance(feed.cluster.poll.last_error(), AuthenticationError)
         return None if is_refused and self.profile is not None else feed.cluster.target
 
 
-def _slow_down(cluster: Cluster, cluster_count: int) -> None:
+def _slow_down(cluster: LiveCluster, cluster_count: int) -> None:
     """Switch a cluster to the list's slow polling. Call this on the feed's thread.
 
     Healthy groups are polled in rotation, as if all clusters were one large cluster. Lagging groups are polled
@@ -330,61 +338,67 @@ def _slow_down(cluster: Cluster, cluster_count: int) -> None:
     """
     cluster.set_pace(PERIOD_S)
     cluster.groups.pace = 1.0
-    _set_group_cycle(cluster, min(max(GROUPS_ROUND_S * cluster_count, LEAST_ROUND_S), ROUND_S))
+    _set_group_cycle(cluster, min(max(GROUP_CYCLE_PER_CLUSTER_S * cluster_count, MIN_CYCLE_S), MAX_CYCLE_S))
     if cluster.connectors is not None:
         cluster.connectors.set_pace(CONNECTORS_PACE)
 
 
-def _set_group_cycle(cluster: Cluster, cycle_s: float) -> None:
+def _set_group_cycle(cluster: LiveCluster, cycle_s: float) -> None:
     """Set the minimum duration of one poll cycle over the cluster's groups."""
     cluster.groups.rounds.least_s = cycle_s
-    cluster.groups.idle_step_s = IDLE_STEP_S * cycle_s / LEAST_ROUND_S
+    cluster.groups.idle_step_s = IDLE_STEP_S * cycle_s / MIN_CYCLE_S
 
 
-def _pending_groups(groups: GroupsView) -> Wanted:
+def _pending_groups(groups: GroupsSnapshot) -> GroupInterest:
     """Return what the initial poll still needs: the group list, or any of the first groups not yet read."""
     if not groups.is_listed:
-        return Wanted(has_list=True)
-    first = islice(groups.by_name, FIRST_GROUPS)
-    return Wanted(groups=frozenset(name for name in first if name not in groups.details))
+        return GroupInterest(has_list=True)
+    first = islice(groups.by_name, INITIAL_GROUPS)
+    return GroupInterest(groups=frozenset(name for name in first if name not in groups.details))
 
 
-def _evaluate_health(summary: Glance, feed: Feed) -> Glance:
+def _evaluate_health(summary: ClusterSummary, feed: Feed) -> ClusterSummary:
     """Return the summary with its health derived from its problems and from whether the feed is still responding."""
     snapshot, via = summary.picture.snapshot, feed.cluster.target.via
     error, last_response_at = feed.cluster.poll.last_error(), feed.heard_at()
     if error is not None and via is not None and via.needs_user_input:
-        return _mark_open_failed(summary, NeedsLogin(str(error)))
+        return _mark_open_failed(summary, PromptRequiredError(str(error)))
     if error is not None:
-        trouble = NO_ANSWER
-        if isinstance(error, LoginRefused | WrongCluster):
-            trouble = REFUSES_LOGIN if isinstance(error, LoginRefused) else "wrong cluster"
+        trouble = NOT_RESPONDING
+        if isinstance(error, AuthenticationError | WrongClusterError):
+            trouble = AUTHENTICATION_FAILED if isinstance(error, AuthenticationError) else "wrong cluster"
         return _mark_unresponsive(summary, feed.last_error() or str(error), trouble)
     if snapshot.is_unanswered:  # The cluster responds again, but its new state is not ready yet.
         return replace(summary, is_answering=False)
     if (fault := snapshot.listener_fault) is not None:
-        return _mark_unresponsive(summary, fault.reason, what(next(unreachable(snapshot))))
-    if last_response_at is not None and silence(time.monotonic() - last_response_at, PERIOD_S) is not None:
+        return _mark_unresponsive(
+            summary, fault.reason, problem_title(next(check_cluster_unreachable(snapshot)))
+        )
+    if last_response_at is not None and stale_age(time.monotonic() - last_response_at, PERIOD_S) is not None:
         return _mark_unresponsive(summary, "the cluster has stopped responding")
     are_topics_reported = snapshot.is_loaded or any(fault.what == TOPICS for fault in snapshot.faults)
     if not (snapshot.brokers_loaded and are_topics_reported) and summary.problems.worst is None:
-        return replace(summary, health=Health.CONNECTING, is_answering=False, trouble="", reason="")
-    return replace(summary, health=health_of(summary.problems), is_answering=True, trouble="", reason="")
+        return replace(summary, health=ClusterHealth.CONNECTING, is_answering=False, trouble="", reason="")
+    return replace(
+        summary, health=health_from_problems(summary.problems), is_answering=True, trouble="", reason=""
+    )
 
 
-def _mark_unresponsive(summary: Glance, reason: str, trouble: str = NO_ANSWER) -> Glance:
+def _mark_unresponsive(summary: ClusterSummary, reason: str, trouble: str = NOT_RESPONDING) -> ClusterSummary:
     """Return the summary marked as not responding, with the given reason."""
-    return replace(summary, health=Health.SILENT, is_answering=False, trouble=trouble, reason=reason)
+    return replace(summary, health=ClusterHealth.SILENT, is_answering=False, trouble=trouble, reason=reason)
 
 
-def _mark_open_failed(summary: Glance, error: AdapterError) -> Glance:
+def _mark_open_failed(summary: ClusterSummary, error: AdapterError) -> ClusterSummary:
     """Return the summary marked as failed authentication, required authentication or an invalid profile,
     depending on `error`.
     """
-    if isinstance(error, LoginRefused):
-        return _mark_unresponsive(summary, with_advice(error), REFUSES_LOGIN)
-    is_login = isinstance(error, NeedsLogin)
+    if isinstance(error, AuthenticationError):
+        return _mark_unresponsive(summary, with_advice(error), AUTHENTICATION_FAILED)
+    is_login = isinstance(error, PromptRequiredError)
     health, trouble = (
-        (Health.NEEDS_LOGIN, NEEDS_LOGIN) if is_login else (Health.BAD_PROFILE, "invalid profile")
+        (ClusterHealth.NEEDS_LOGIN, NEEDS_LOGIN)
+        if is_login
+        else (ClusterHealth.BAD_PROFILE, "invalid profile")
     )
     return replace(summary, health=health, is_answering=False, trouble=trouble, reason=str(error))

@@ -13,16 +13,16 @@ from textual.binding import Binding, BindingType
 from textual.widgets import OptionList
 from textual.widgets.option_list import Option
 
-from ktui.adapters.routes.route import Route
+from ktui.adapters.routes.route import Tunnel
 from ktui.tui.connect.choices import Choice, ChoiceLine, KeepCluster
 from ktui.tui.connect.form import ConnectForm
 from ktui.tui.connect.help import connect_help
-from ktui.tui.console.settings import ConsoleLook
+from ktui.tui.console.settings import ConsoleAppearance
 from ktui.tui.look.themed_app import ThemedApp
 from ktui.tui.tty import terminal
 from ktui.widgets.forms.dialog import Dialog
 from ktui.widgets.lines.lines_panel import LinesPanel
-from ktui.widgets.text.cells import Run, Tone, line
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 TITLE_WIDTH = 26
 
@@ -48,10 +48,10 @@ class ConnectApp(ThemedApp[Choice]):
         *,
         file: Path,
         taken: frozenset[str],
-        look: ConsoleLook | None = None,
-        via: Route | None = None,
+        look: ConsoleAppearance | None = None,
+        via: Tunnel | None = None,
     ) -> None:
-        super().__init__(look or ConsoleLook())
+        super().__init__(look or ConsoleAppearance())
         self._entries = tuple(entries)
         self._keep_choice = next(
             (entry.choice for entry in entries if isinstance(entry.choice, KeepCluster)), None
@@ -62,11 +62,11 @@ class ConnectApp(ThemedApp[Choice]):
         self._list = OptionList(*(Option(_format_entry(entry)) for entry in entries), compact=True)
 
     def compose(self) -> ComposeResult:
-        yield LinesPanel((line(Run("ktui", Tone.TITLE), Run("  Choose a cluster")),), id="heading")
+        yield LinesPanel((line(TextRun("ktui", Tone.TITLE), TextRun("  Choose a cluster")),), id="heading")
         yield self._list
         back = "esc back, " if self._keep_choice else ""
         hint = f"enter select, {back}q quit, ? help. Profiles are stored in {self._file}"
-        yield LinesPanel((line(Run(hint, Tone.MUTED)),), wrap=True, id="hint")
+        yield LinesPanel((line(TextRun(hint, Tone.MUTED)),), wrap=True, id="hint")
 
     def on_mount(self) -> None:
         self._list.highlighted = 0

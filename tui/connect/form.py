@@ -11,38 +11,38 @@ from textual.binding import Binding, BindingType
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ConfigError, ConnectFailed, ConnectStep
-from ktui.adapters.live.advice import advice, with_advice
-from ktui.adapters.live.checkup import Reached, Rights, check_up
-from ktui.adapters.live.detected_security import DetectedSecurity, find_entrance
-from ktui.adapters.routes.route import Route
+from ktui.adapters.common.errors import AdapterError, ConfigError, ConnectError, ConnectStep
+from ktui.adapters.live.advice import connection_advice, with_advice
+from ktui.adapters.live.checkup import ClusterPermissionsCheck, ConnectionCheck, diagnose_cluster
+from ktui.adapters.live.detected_security import DetectedSecurity, detect_security
+from ktui.adapters.routes.route import Tunnel
 from ktui.tui.connect.choices import UseTarget
 from ktui.tui.connect.help import connect_help
-from ktui.tui.connect.pasted import is_plain, understood
+from ktui.tui.connect.pasted import is_plain_address, parse_connection_text
 from ktui.tui.connect.typed_cluster import (
     ADDRESS,
-    AUTHORITY,
+    CA_CERTIFICATE,
     CERTIFICATE,
     NAME,
     PRODUCTION,
-    check,
-    filled,
-    login_fields,
-    tls_of,
-    typed,
+    build_entered_cluster,
+    credential_fields,
+    form_tls_settings,
+    prefilled_fields,
+    validate_connection_form,
 )
 from ktui.tui.profiles.writing import add_profile
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.form import FormOutcome, FormScreen
 from ktui.widgets.forms.line_input import LineInput
-from ktui.widgets.text.cells import Run, Tone, line
+from ktui.widgets.text.cells import TextRun, Tone, line
 
-PATIENCE_S: Final = 5.0
+DETECTION_TIMEOUT_S: Final = 5.0
 _TLS_FAILURE_FIELDS: Final = (
     ("has expired", None),
     ("not yet valid", None),
     ("is not valid for", None),
-    ("certificate was rejected", AUTHORITY),
+    ("certificate was rejected", CA_CERTIFICATE),
     ("client certificate", CERTIFICATE),
 )
 """Fragments of TLS failure reasons, each with the field that fixes the failure. The first match wins."""
@@ -65,7 +65,7 @@ class ConnectForm(FormScreen):
     ]
 
     def __init__(
-        self, file: Path, taken: frozenset[str], via: Route | None = None, *, is_profile: bool = False
+        self, file: Path, taken: frozenset[str], via: Tunnel | None = None, *, is_profile: bool = False
     ) -> None:
         """Create the form. `taken` holds the existing profile names. With `is_profile`, the cluster is saved
         and needs a name.
@@ -84,10 +84,10 @@ class ConnectForm(FormScreen):
         super().__init__(
             "New cluster" if is_profile else "Connect to a cluster",
             (ADDRESS, replace(NAME, required=True), PRODUCTION) if is_profile else (ADDRESS,),
-            check=lambda values: check(values, taken),
+            check=lambda values: validate_connection_form(values, taken),
             submit=self._test_connection,
             action="Test and save" if is_profile else "Connect",
-            intro=(line(Run(intro, Tone.MUTED)),),
+            intro=(line(TextRun(intro, Tone.MUTED)),),
         )
 
     def on_mount(self) -> None:
@@ -107,10 +107,10 @@ class ConnectForm(FormScreen):
 
         The raw text is not inserted, so that a password in it is never visible.
         """
-        if is_plain(text):
+        if is_plain_address(text):
             return False
         try:
-            self.call_later(self._fill_fields, understood(text))
+            self.call_later(self._fill_fields, parse_connection_text(text))
         except ConfigError as error:
             self.notify(safe(str(error)), severity="error", markup=False)
         return True
@@ -119,7 +119,7 @@ class ConnectForm(FormScreen):
         """Fill the form with values that were extracted from pasted text or a file."""
         if "user" in found:
             self._pasted_address = found.get("address", "")
-        await self.fill(filled(found))
+        await self.fill(prefilled_fields(found))
 
     async def _test_connection(self, values: Mapping[str, str]) -> FormOutcome:
         """Detect the cluster's security settings, test the connection, and save the profile if it has a name.
@@ -127,14 +127,16 @@ class ConnectForm(FormScreen):
         Returns success, an error, or further fields that the user must fill in.
         """
         try:
-            found = understood(values["address"])
+            found = parse_connection_text(values["address"])
             if found != {"address": values["address"]}:
                 await self._fill_fields(found)
                 values = {**values, **found}
-            detected = await find_entrance(values["address"], tls_of(values), self._via, timeout_s=PATIENCE_S)
+            detected = await detect_security(
+                values["address"], form_tls_settings(values), self._via, timeout_s=DETECTION_TIMEOUT_S
+            )
             if detected.mechanisms and (missing := self._request_credentials(values, detected)):
                 return missing
-            cluster = typed(values, detected, self._via)
+            cluster = build_entered_cluster(values, detected, self._via)
             failed_outcome = await _check_connection(
                 replace(cluster.target, bootstrap_servers=detected.brokers)
             )
@@ -142,7 +144,7 @@ class ConnectForm(FormScreen):
                 return failed_outcome
             if cluster.target.name is not None:
                 add_profile(self._file, cluster.target.name, cluster.settings)
-        except ConnectFailed as failure:
+        except ConnectError as failure:
             return _request_tls_file(failure, values) or FormOutcome(False, safe(with_advice(failure)))
         except ConfigError as error:
             return _field_error_outcome(safe(str(error)))
@@ -155,7 +157,7 @@ class ConnectForm(FormScreen):
         self, values: Mapping[str, str], detected: DetectedSecurity
     ) -> FormOutcome | None:
         """Return an outcome that asks for credentials, or None if they were already entered for these brokers."""
-        fields = login_fields(detected.mechanisms)
+        fields = credential_fields(detected.mechanisms)
         if not fields:
             offered = safe(", ".join(detected.mechanisms))
             return FormOutcome(
@@ -182,14 +184,14 @@ def _field_error_outcome(message: str) -> FormOutcome:
     return FormOutcome(False, message)
 
 
-def _request_tls_file(failure: ConnectFailed, values: Mapping[str, str]) -> FormOutcome | None:
+def _request_tls_file(failure: ConnectError, values: Mapping[str, str]) -> FormOutcome | None:
     """Return an outcome that asks for a CA or client certificate, or None if no empty field would fix the failure."""
     if failure.step is not ConnectStep.TLS:
         return None
     field = next((field for fragment, field in _TLS_FAILURE_FIELDS if fragment in failure.reason), None)
     if field is None or values.get(field.key, "").strip():
         return None
-    if field is AUTHORITY:
+    if field is CA_CERTIFICATE:
         message = "This cluster's TLS certificate is signed by an unknown CA. Provide the CA certificate."
     else:
         message = "This cluster requires a client certificate (mTLS)."
@@ -198,13 +200,13 @@ def _request_tls_file(failure: ConnectFailed, values: Mapping[str, str]) -> Form
 
 async def _check_connection(target: ConnectionConfig) -> FormOutcome | None:
     """Run the connection checks, and return a failed outcome, or None once the cluster has described itself."""
-    failed: Reached | None = None
-    async for finding in check_up(target):
-        if isinstance(finding, Reached) and finding.mismatch is not None:
+    failed: ConnectionCheck | None = None
+    async for finding in diagnose_cluster(target):
+        if isinstance(finding, ConnectionCheck) and finding.mismatch is not None:
             return FormOutcome(False, safe(with_advice(finding.mismatch)))
-        if isinstance(finding, Reached):
+        if isinstance(finding, ConnectionCheck):
             failed = failed if finding.is_ok else failed or finding
-        if isinstance(finding, Rights):
+        if isinstance(finding, ClusterPermissionsCheck):
             return None if finding.reason is None else FormOutcome(False, safe(finding.reason))
     if failed is None or failed.failed is None:
         return FormOutcome(False, "Cannot connect to any of the addresses.")
@@ -214,4 +216,4 @@ async def _check_connection(target: ConnectionConfig) -> FormOutcome | None:
     done = ", ".join(f"{step} ok" for step in failed.steps)
     progress = f"{done}, then " if done else ""
     message = f"{failed.address}: {progress}{failed.failed} failed: {reason}"
-    return FormOutcome(False, f"{safe(message)}; {advice(failed.failed, reason)}.")
+    return FormOutcome(False, f"{safe(message)}; {connection_advice(failed.failed, reason)}.")

@@ -5,12 +5,12 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.widgets.forms.confirm import Notice
-from ktui.widgets.text.cells import Line, Run, Tone, line
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 
 def _help_line(name: str, description: str) -> Line:
     """Format a help line as a padded title followed by its description."""
-    return line(Run(f"{name:<12}", Tone.TITLE), description)
+    return line(TextRun(f"{name:<12}", Tone.TITLE), description)
 
 
 _LINES: Final[tuple[Line, ...]] = (
@@ -20,7 +20,7 @@ _LINES: Final[tuple[Line, ...]] = (
     _help_line("Sandbox", "run a local Kafka cluster to experiment with"),
     _help_line("Demo", "replay a recorded incident (no cluster needed)"),
     (),
-    line(Run("What you can type or paste as the address", Tone.TITLE)),
+    line(TextRun("What you can type or paste as the address", Tone.TITLE)),
     line("b1:9092                    one broker; ktui discovers the others"),
     line("b1:9092, b2:9092           several brokers, in case one is down"),
     line("zk1:2181/kafka             a ZooKeeper connection string"),

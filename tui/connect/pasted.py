@@ -10,12 +10,12 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.authentication.client_properties import security_of
+from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.authentication.security import PasswordLogin
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text
 
-LARGEST: Final = 1 << 20
+MAX_FILE_BYTES: Final = 1 << 20
 """The maximum size of a properties file."""
 _SURROUNDING_CHARACTERS: Final = " \t\r\n\"'`“”[](){}<>,;"
 _SETTING: Final = re.compile(
@@ -41,14 +41,14 @@ _PEM_SETTINGS: Final = {
 }
 
 
-def is_plain(text: str) -> bool:
+def is_plain_address(text: str) -> bool:
     """Return whether the text is just an address or path, or part of one, and so cannot contain a secret."""
     is_one_line = len(text.splitlines()) <= 1
     has_settings = "=" in text or "@" in text or _SETTING.match(text) or _OPTION.search(text)
     return is_one_line and not has_settings
 
 
-def file_of(text: str) -> Path | None:
+def existing_file(text: str) -> Path | None:
     """Return the path of the existing file that the text names, or None if there is no such file."""
     name = text.strip(_SURROUNDING_CHARACTERS).removeprefix("file://")
     if "/" not in name and "." not in name:
@@ -60,13 +60,13 @@ def file_of(text: str) -> Path | None:
         return None
 
 
-def understood(text: str) -> Mapping[str, str]:
+def parse_connection_text(text: str) -> Mapping[str, str]:
     """Extract form values, by field key, from an address, a file path, settings or a command line.
 
     Raises ConfigError if a file cannot be read, the settings are invalid, or no broker address is found.
     """
-    if (file := file_of(text)) is not None:
-        values = _parse_settings(read_text(file, largest=LARGEST, otherwise="latin-1"))
+    if (file := existing_file(text)) is not None:
+        values = _parse_settings(read_text(file, largest=MAX_FILE_BYTES, otherwise="latin-1"))
         if "address" not in values:
             raise ConfigError(f"address: {file} has no bootstrap.servers. Use ktui -b HOST:PORT -c {file}")
         return values
@@ -131,7 +131,7 @@ def _security_fields(client: Mapping[str, str]) -> Iterator[tuple[str, str]]:
         login["sasl.mechanism"] = "PLAIN" if module["name"] == "Plain" else "SCRAM-SHA-512"
     lines = "\n".join(f"{name}={value.replace(chr(92), chr(92) * 2)}" for name, value in login.items())
     try:
-        credentials = security_of(f"security.protocol=SASL_PLAINTEXT\n{lines}", "pasted text").login
+        credentials = parse_security(f"security.protocol=SASL_PLAINTEXT\n{lines}", "pasted text").login
     except ConfigError as error:  # Its line numbers refer to the generated text, not the pasted one.
         raise ConfigError(re.sub(r"line \d+: ", "", str(error), count=1)) from None
     if isinstance(credentials, PasswordLogin):

@@ -12,18 +12,18 @@ from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.masking import MASK
 from ktui.adapters.live.detected_security import DetectedSecurity, has_chroot
-from ktui.adapters.routes.route import Route
+from ktui.adapters.routes.route import Tunnel
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
 from ktui.frozen import frozen
-from ktui.tui.connect.pasted import file_of, understood
-from ktui.tui.profiles.client_settings import client_security
-from ktui.tui.profiles.values import Table
+from ktui.tui.connect.pasted import existing_file, parse_connection_text
+from ktui.tui.profiles.client_settings import parse_client_security
+from ktui.tui.profiles.values import ConfigTable
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 
 ADDRESS: Final = FieldSpec(
     "address", "Address", required=True, hint="broker or ZooKeeper HOST:PORT, or client.properties"
 )
-AUTHORITY: Final = FieldSpec("ca", "CA certificate", hint="path to a PEM file")
+CA_CERTIFICATE: Final = FieldSpec("ca", "CA certificate", hint="path to a PEM file")
 CERTIFICATE: Final = FieldSpec(
     "certificate", "Client certificate", hint="PEM file with the certificate and its private key"
 )
@@ -40,7 +40,7 @@ PASSWORD_MECHANISMS: Final = tuple(
 _PROMPT: Final = {"prompt": True}
 
 
-def login_fields(offered: Sequence[str]) -> tuple[FieldSpec, ...]:
+def credential_fields(offered: Sequence[str]) -> tuple[FieldSpec, ...]:
     """Return the user, password and mechanism fields, or an empty tuple if no offered mechanism uses a password."""
     usable = tuple(mechanism for mechanism in PASSWORD_MECHANISMS if mechanism in offered)
     if not usable:
@@ -55,20 +55,20 @@ def login_fields(offered: Sequence[str]) -> tuple[FieldSpec, ...]:
     )  # fmt: skip
 
 
-def filled(found: Mapping[str, str]) -> tuple[FieldSpec, ...]:
+def prefilled_fields(found: Mapping[str, str]) -> tuple[FieldSpec, ...]:
     """Return the form fields for the values that were extracted from pasted text, with those values filled in."""
-    login = login_fields(PASSWORD_MECHANISMS) if "user" in found else ()
-    specs = (ADDRESS, AUTHORITY, CERTIFICATE, *login)
+    login = credential_fields(PASSWORD_MECHANISMS) if "user" in found else ()
+    specs = (ADDRESS, CA_CERTIFICATE, CERTIFICATE, *login)
     return tuple(replace(spec, value=found[spec.key]) for spec in specs if spec.key in found)
 
 
-def check(values: Mapping[str, str], taken: frozenset[str]) -> dict[str, str]:
+def validate_connection_form(values: Mapping[str, str], taken: frozenset[str]) -> dict[str, str]:
     """Return an error message for each invalid field. `taken` holds the names of existing profiles."""
     errors: dict[str, str] = {}
     # A file is read on submission, not on every keystroke.
-    if values["address"].strip() and file_of(values["address"]) is None:
+    if values["address"].strip() and existing_file(values["address"]) is None:
         try:
-            address = understood(values["address"]).get("address", "")
+            address = parse_connection_text(values["address"]).get("address", "")
             parse = parse_ensemble if has_chroot(address) else parse_addresses
             parse(address, "address")
         except ConfigError as error:
@@ -82,7 +82,7 @@ def check(values: Mapping[str, str], taken: frozenset[str]) -> dict[str, str]:
 
 
 @frozen
-class Typed:
+class EnteredCluster:
     """A cluster entered in the form: its connection config, and the settings to save as a profile, which hold
     no secrets.
     """
@@ -91,14 +91,16 @@ class Typed:
     settings: Mapping[str, Any]
 
 
-def tls_of(values: Mapping[str, str]) -> TlsSettings:
+def form_tls_settings(values: Mapping[str, str]) -> TlsSettings:
     """Build TLS settings from the form's certificate fields. Raises ConfigError if a file cannot be used."""
-    return client_security(
+    return parse_client_security(
         _as_config_table({"security.protocol": "SSL", **_tls_properties(values)}), takes_inline_secrets=True
     ).tls
 
 
-def typed(values: Mapping[str, str], entrance: DetectedSecurity, via: Route | None = None) -> Typed:
+def build_entered_cluster(
+    values: Mapping[str, str], entrance: DetectedSecurity, via: Tunnel | None = None
+) -> EnteredCluster:
     """Build the connection config and profile settings from the form's values and the detected security (`entrance`).
 
     Values that the cluster does not need are omitted. Raises ConfigError if a value is unusable.
@@ -125,12 +127,12 @@ def typed(values: Mapping[str, str], entrance: DetectedSecurity, via: Route | No
     target = ConnectionConfig(
         bootstrap_servers=() if entrance.zookeeper else entrance.brokers,
         zookeeper=entrance.zookeeper,
-        security=client_security(_as_config_table({**client, **secrets}), takes_inline_secrets=True),
+        security=parse_client_security(_as_config_table({**client, **secrets}), takes_inline_secrets=True),
         name=name,
         environment=settings.get("environment"),
         via=via,
     )
-    return Typed(target, settings)
+    return EnteredCluster(target, settings)
 
 
 def _tls_properties(values: Mapping[str, str]) -> dict[str, str]:
@@ -145,6 +147,6 @@ def _tls_properties(values: Mapping[str, str]) -> dict[str, str]:
     return settings
 
 
-def _as_config_table(settings: Mapping[str, str]) -> Table:
+def _as_config_table(settings: Mapping[str, str]) -> ConfigTable:
     """Wrap settings in a table whose errors refer to the connection form."""
-    return Table(settings, (), "connection form", "")
+    return ConfigTable(settings, (), "connection form", "")

@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING, TypeVar
 from ktui.tui.console.feed import FeedPort
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 T = TypeVar("T")
 
 
-async def on_feed(feed: FeedPort, work: Callable[[Cluster], Awaitable[T]]) -> T:
+async def run_on_feed(feed: FeedPort, work: Callable[[LiveCluster], Awaitable[T]]) -> T:
     """Run `work` on the feed's thread and return its result. The work continues even if the caller is cancelled."""
     return await asyncio.shield(asyncio.wrap_future(feed.submit(work)))

@@ -7,13 +7,13 @@ from concurrent.futures import Future
 from typing import TYPE_CHECKING, Protocol, TypeVar
 
 from ktui.adapters.common.yield_to_screen import ScreenPriority
-from ktui.adapters.groups.view import Wanted
-from ktui.adapters.live.picture import OnPicture
-from ktui.adapters.recordings.playing import Playing
+from ktui.adapters.groups.view import GroupInterest
+from ktui.adapters.live.picture import StateCallback
+from ktui.adapters.recordings.playing import PlaybackStatus
 from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 T = TypeVar("T")
 
@@ -26,7 +26,7 @@ class FeedPort(Protocol):
     def screen(self) -> ScreenPriority:
         """Return the UI priority flag that the feed's long computations give way to."""
 
-    def start(self, on_picture: OnPicture, say: Callable[[str], None]) -> None:
+    def start(self, on_picture: StateCallback, say: Callable[[str], None]) -> None:
         """Start the feed. On its own thread, it calls `on_picture` with each new cluster state and `say` with
         messages for the user.
         """
@@ -61,10 +61,10 @@ class FeedPort(Protocol):
     def period_s(self) -> float:
         """Return the expected interval between updates, in seconds."""
 
-    def look_at_groups(self, wanted: Wanted) -> None:
+    def look_at_groups(self, wanted: GroupInterest) -> None:
         """Set which consumer group data to poll for the current view."""
 
-    def submit(self, work: Callable[[Cluster], Awaitable[T]]) -> Future[T]:
+    def submit(self, work: Callable[[LiveCluster], Awaitable[T]]) -> Future[T]:
         """Schedule `work` on the feed's thread with the connected cluster, and return a future for its result."""
 
 
@@ -73,7 +73,7 @@ class PlayerPort(Protocol):
     """The playback controls of a replay. The same object is also the feed, and times are seconds since the epoch."""
 
     @property
-    def playing(self) -> Playing:
+    def playing(self) -> PlaybackStatus:
         """Return the playback status, including the position and the time range of the recording."""
 
     def clock(self) -> float:

@@ -7,17 +7,17 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.recordings.playing import Playing
+from ktui.adapters.recordings.playing import PlaybackStatus
 from ktui.frozen import frozen
-from ktui.tui.text.replay import beyond, moment_of
-from ktui.tui.text.times import Times
+from ktui.tui.text.replay import out_of_range_message, parse_seek_target
+from ktui.tui.text.times import TimeFormatter
 
 if TYPE_CHECKING:
     from ktui.adapters.recordings.player import Player
 
 
 @frozen
-class Past:
+class OpenedRecording:
     """A recording that is positioned at the requested time and ready to replay."""
 
     player: Player
@@ -25,37 +25,39 @@ class Past:
     """The message to show if the recording does not cover the requested time."""
 
 
-def folder_of(name: str) -> Path | None:
+def profile_recording_directory(name: str) -> Path | None:
     """Return the directory where the named cluster is recorded, or None if none is known.
 
     Raises ConfigError if `config.toml` is invalid.
     """
-    from ktui.adapters.recordings.folders.places import recorded_folder
+    from ktui.adapters.recordings.folders.places import locate_recordings
     from ktui.tui.profiles.config import read_config
 
-    return recorded_folder(name, read_config().recordings)
+    return locate_recordings(name, read_config().recordings)
 
 
 def is_recorded(name: str) -> bool:
     """Return whether a recording directory is known for the named cluster. An invalid config counts as no recording."""
     try:
-        return folder_of(name) is not None
+        return profile_recording_directory(name) is not None
     except ConfigError:
         return False
 
 
-def past_at(folder: Path, cluster_id: str | None, moment: str | float, now: float, times: Times) -> Past:
+def open_recording_at(
+    folder: Path, cluster_id: str | None, moment: str | float, now: float, times: TimeFormatter
+) -> OpenedRecording:
     """Open the recording in `folder` and seek to a timestamp or typed time. This can take up to a second.
 
     Raises AdapterError if the recording cannot be played or is of another cluster, and ValueError if the time
     is invalid.
     """
-    from ktui.adapters.recordings.folders.tape import FolderTape
+    from ktui.adapters.recordings.folders.tape import DirectoryTape
     from ktui.adapters.recordings.player import Player
 
-    tape = FolderTape(folder)
-    playing = Playing(now, tape.begins_at, tape.ends_at)
-    at = moment_of(moment, playing, times) if isinstance(moment, str) else moment
+    tape = DirectoryTape(folder)
+    playing = PlaybackStatus(now, tape.begins_at, tape.ends_at)
+    at = parse_seek_target(moment, playing, times) if isinstance(moment, str) else moment
     player = Player(tape)
     player.seek(at, with_past=False)
     recorded = player.snapshot.cluster_id  # One directory can hold several clusters in succession.
@@ -64,4 +66,4 @@ def past_at(folder: Path, cluster_id: str | None, moment: str | float, now: floa
             f"At that time, the recording contains cluster {recorded}, not this cluster ({cluster_id}). To "
             f"view the recording anyway, run: ktui replay {shlex.quote(str(folder))}"
         )
-    return Past(player, beyond(at, playing, times))
+    return OpenedRecording(player, out_of_range_message(at, playing, times))

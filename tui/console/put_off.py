@@ -13,25 +13,25 @@ from pathlib import Path
 from typing import Any, Final
 
 from ktui.adapters.changes.audit import default_state_folder
-from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
+from ktui.adapters.problems.book import NOT_CHECKED, ProblemsSnapshot
 from ktui.adapters.problems.model import Problem, Severity
 from ktui.aliases import method_aliases
 
 log = logging.getLogger(__name__)
 
-Kept = dict[str, dict[str, Any]]
+SnoozeEntries = dict[str, dict[str, Any]]
 """The snoozes by problem key, each with the problem's severity, the time of the snooze and an optional end time."""
 UNDATED_S: Final = 86_400.0
 """The time for which a warning of unknown age is assumed to be the problem that was snoozed."""
 
 
-def default_path() -> Path:
+def default_snooze_path() -> Path:
     """Return the path of the file that stores snoozed problems."""
     return default_state_folder() / "not-now.json"
 
 
 @method_aliases(of="apply_to", turn="toggle")
-class PutOff:
+class SnoozedProblems:
     """The snoozed problems of one cluster, persisted in a file that all clusters share."""
 
     def __init__(self, path: Path | None = None, clock: Callable[[], float] = time.time) -> None:
@@ -39,12 +39,12 @@ class PutOff:
         self._path = path
         """The file that stores the snoozes, or None to keep them only in memory."""
         self._cluster: str | None = None
-        self._entries: Kept = {}
+        self._entries: SnoozeEntries = {}
         self._seen: set[str] = set()
         """The keys of the problems seen in this session. A problem that then disappears has resolved."""
-        self._cache: tuple[ProblemsView, ProblemsView] = (NOT_LOOKED, NOT_LOOKED)
+        self._cache: tuple[ProblemsSnapshot, ProblemsSnapshot] = (NOT_CHECKED, NOT_CHECKED)
 
-    def apply_to(self, view: ProblemsView, cluster: str) -> ProblemsView:
+    def apply_to(self, view: ProblemsSnapshot, cluster: str) -> ProblemsSnapshot:
         """Return the problems with the snoozed ones marked, or the same object if none is snoozed.
 
         This also drops snoozes that have expired or whose problem has resolved.
@@ -66,10 +66,10 @@ class PutOff:
         if self._entries.pop(problem.key, None) is None or not problem.is_put_off or for_s:
             end = {"until": now + for_s} if for_s else {}
             self._entries[problem.key] = {"severity": str(problem.severity), "at": now, **end}
-        self._cache = (NOT_LOOKED, NOT_LOOKED)
+        self._cache = (NOT_CHECKED, NOT_CHECKED)
         self._write({problem.key})
 
-    def _mark_snoozed(self, view: ProblemsView) -> ProblemsView:
+    def _mark_snoozed(self, view: ProblemsSnapshot) -> ProblemsSnapshot:
         """Return the problems with `is_put_off` set on those that are snoozed or explained by a snoozed problem."""
         if not self._entries:
             return view
@@ -80,7 +80,7 @@ class PutOff:
                 marked.add(problem.key)
                 problem = replace(problem, is_put_off=True)
             problems.append(problem)
-        return ProblemsView(tuple(problems), view.not_known) if marked else view
+        return ProblemsSnapshot(tuple(problems), view.not_known) if marked else view
 
     def _is_snoozed(self, problem: Problem) -> bool:
         """Return whether a snooze still covers the problem. It does not if the problem got worse, or resolved
@@ -97,7 +97,7 @@ class PutOff:
         """Return the keys of the snoozes whose end time has passed."""
         return {key for key in self._entries if self.until(key) <= self._clock()}
 
-    def _drop_ended(self, view: ProblemsView) -> None:
+    def _drop_ended(self, view: ProblemsSnapshot) -> None:
         """Delete and persist the removal of snoozes that have expired or whose problem has resolved."""
         current_keys = view.by_key.keys()
         resolved = set() if view.not_known else self._entries.keys() & (self._seen - current_keys)
@@ -106,7 +106,7 @@ class PutOff:
             self._entries = {key: entry for key, entry in self._entries.items() if key not in ended}
             self._write(ended)
 
-    def _read(self) -> Mapping[str, Kept]:
+    def _read(self) -> Mapping[str, SnoozeEntries]:
         """Read the valid snoozes of all clusters from the file, or return an empty mapping if it is missing or
         unreadable.
         """

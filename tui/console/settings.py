@@ -6,20 +6,20 @@ from collections.abc import Mapping
 from dataclasses import field
 
 from ktui.adapters.authentication.security import TlsSettings
-from ktui.adapters.changes.lock import Lock
+from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.schema_file import SchemaFile
-from ktui.adapters.routes.route import Route
+from ktui.adapters.routes.route import Tunnel
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import BY_NAME as SCREENS
-from ktui.tui.kinds.topics import topic_page
+from ktui.tui.kinds.topics import topic_location
 from ktui.tui.tty.charset import Charset
 
 
 @frozen
-class ConsoleLook:
+class ConsoleAppearance:
     """The theme, character set and color support for this terminal."""
 
     theme: str | None = None
@@ -40,11 +40,11 @@ class ConsoleSettings:
     color: str | None = None
     """The color of the name badge, from the profile."""
     is_read_only: bool = False
-    lock: Lock = field(default_factory=lambda: Lock(is_locked=False))
+    lock: WriteLock = field(default_factory=lambda: WriteLock(is_locked=False))
     """The lock on changes to this cluster, shared with the feed."""
     first_screen: str = "overview"
     first_topic: str | None = None
-    linked: Place | None = None
+    linked: Location | None = None
     """The location from the browser's URL, which overrides the first screen."""
     uses_utc: bool = False
     connection_words: tuple[str, ...] = ()
@@ -59,9 +59,9 @@ class ConsoleSettings:
     """The CAs to trust for the registry, in addition to the system's."""
     schema_files: tuple[SchemaFile, ...] = ()
     """The local schema files for topics that do not use a registry."""
-    via: Route | None = None
+    via: Tunnel | None = None
     """The tunnel to the registry and all other services, if they are not reached directly."""
-    look: ConsoleLook = ConsoleLook()
+    look: ConsoleAppearance = ConsoleAppearance()
     can_switch: bool = False
     """Whether the user can switch to another cluster from the console."""
     leads_back: bool = False
@@ -73,12 +73,12 @@ class ConsoleSettings:
         return not self.is_read_only and not self.lock.is_locked
 
     @property
-    def initial_location(self) -> Place:
+    def initial_location(self) -> Location:
         """Return the location that the console opens at. Raises ValueError if the screen does not exist."""
         if self.linked is not None:
             return self.linked
         if self.first_screen not in SCREENS:
             raise ValueError(f"unknown screen {self.first_screen!r}")
         if self.first_topic is None or SCREENS[self.first_screen].choice:
-            return Place(self.first_screen, self.first_topic)
-        return topic_page(self.first_topic)
+            return Location(self.first_screen, self.first_topic)
+        return topic_location(self.first_topic)

@@ -8,25 +8,25 @@ from datetime import tzinfo
 from uuid import UUID
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.connectors.model import ConnectorsView
-from ktui.adapters.groups.view import GroupsView
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.problems.book import ProblemsView
+from ktui.adapters.connectors.model import ConnectorsSnapshot
+from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.problems.book import ProblemsSnapshot
 from ktui.adapters.problems.model import Problem
-from ktui.adapters.rates.keys import Key
-from ktui.adapters.rates.view import RatesView
-from ktui.adapters.timeline.story import TimelineView
+from ktui.adapters.rates.keys import RateKey
+from ktui.adapters.rates.view import RatesSnapshot
+from ktui.adapters.timeline.story import TimelineSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui.actions.commands import BY_NAME, key_text
-from ktui.tui.cells.rates import RateLook, common_top
+from ktui.tui.cells.rates import RateRenderer, shared_scale_max
 from ktui.tui.console.feed import FeedPort, PlayerPort
-from ktui.tui.console.past import Past
-from ktui.tui.console.put_off import PutOff, default_path
+from ktui.tui.console.past import OpenedRecording
+from ktui.tui.console.put_off import SnoozedProblems, default_snooze_path
 from ktui.tui.console.settings import ConsoleSettings
-from ktui.tui.problems.verdict import verdict
-from ktui.tui.text.header import Surroundings, age_line, silence
+from ktui.tui.problems.verdict import health_verdict
+from ktui.tui.text.header import HeaderContext, age_line, stale_age
 from ktui.tui.text.replay import replay_line
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from ktui.tui.tty.charset import Charset
 from ktui.tui.tty.terminal import is_served
 from ktui.widgets.charts.sparklines import Glyphs
@@ -34,8 +34,8 @@ from ktui.widgets.text.cells import Line
 
 Clock = Callable[[], float]
 PACE_STEP = 2.0
-PACE_LEAST = 0.25
-PACE_MOST = 16.0
+MIN_PACE = 0.25
+MAX_PACE = 16.0
 
 
 @method_aliases(put_off="snooze", put_off_until="snoozed_until", rate_look="rate_renderer")
@@ -58,11 +58,11 @@ class ConsoleState:
         self.feed = feed
         self.player = player
         """The replay player, or None if the cluster is live."""
-        self.wanted_past: Past | None = None
+        self.wanted_past: OpenedRecording | None = None
         """The recording to replay next, if the console exits for that purpose."""
         self.settings = settings
-        self.times = Times(settings.uses_utc, zone)
-        self._newest = self._shown = ClusterPicture()
+        self.times = TimeFormatter(settings.uses_utc, zone)
+        self._newest = self._shown = ClusterState()
         self.has_common_scale = True
         """Whether all sparklines in a table share one scale."""
         self.pace = 1.0
@@ -74,13 +74,15 @@ class ConsoleState:
         """The number of changes made from this console. Row marks are cleared when their change completes."""
         self.schemas_met: set[tuple[int | UUID, str]] = set()
         """The (schema ID, topic) pairs of the records that the user has viewed."""
-        self._snoozed = PutOff(default_path() if player is None and not is_served() else None, clock)
+        self._snoozed = SnoozedProblems(
+            default_snooze_path() if player is None and not is_served() else None, clock
+        )
         self._clock = clock if player is None else player.clock
         self.monotonic = monotonic
         self._paused_at: float | None = None
         self._last_response_before_pause: float | None = None
 
-    def take(self, picture: ClusterPicture) -> bool:
+    def take(self, picture: ClusterState) -> bool:
         """Store a new cluster state, and return whether it is displayed, which it is unless the screen is paused."""
         self._newest = picture
         if self.is_paused:
@@ -89,7 +91,7 @@ class ConsoleState:
         return True
 
     @property
-    def picture(self) -> ClusterPicture:
+    def picture(self) -> ClusterState:
         """Return the displayed cluster state."""
         return self._shown
 
@@ -99,7 +101,7 @@ class ConsoleState:
         return self._newest.snapshot
 
     @property
-    def newest_rates(self) -> RatesView:
+    def newest_rates(self) -> RatesSnapshot:
         """Return the newest rates, even while the screen is paused."""
         return self._newest.rates
 
@@ -109,23 +111,23 @@ class ConsoleState:
         return self._shown.snapshot
 
     @property
-    def rates(self) -> RatesView:
+    def rates(self) -> RatesSnapshot:
         return self._shown.rates
 
     @property
-    def groups(self) -> GroupsView:
+    def groups(self) -> GroupsSnapshot:
         return self._shown.groups
 
     @property
-    def timeline(self) -> TimelineView:
+    def timeline(self) -> TimelineSnapshot:
         return self._shown.timeline
 
     @property
-    def connectors(self) -> ConnectorsView:
+    def connectors(self) -> ConnectorsSnapshot:
         return self._shown.connectors
 
     @property
-    def problems(self) -> ProblemsView:
+    def problems(self) -> ProblemsSnapshot:
         """Return the displayed problems, with the snoozed ones marked."""
         snapshot = self._shown.snapshot
         return self._snoozed.apply_to(self._shown.problems, snapshot.cluster_id or self.settings.name)
@@ -138,12 +140,12 @@ class ConsoleState:
         """Return the time when a problem's snooze expires, or infinity if it has no end time."""
         return self._snoozed.until(key)
 
-    def rate_renderer(self, spark_width: int, keys: Callable[[], Iterable[Key]]) -> RateLook:
+    def rate_renderer(self, spark_width: int, keys: Callable[[], Iterable[RateKey]]) -> RateRenderer:
         """Return a renderer for the displayed rates. `keys` supplies the rows that share a scale, if that
         option is on.
         """
-        top = common_top(self.rates, keys(), spark_width) if self.has_common_scale else None
-        return RateLook(self.rates, spark_width, top)
+        top = shared_scale_max(self.rates, keys(), spark_width) if self.has_common_scale else None
+        return RateRenderer(self.rates, spark_width, top)
 
     @property
     def glyphs(self) -> Glyphs:
@@ -188,17 +190,17 @@ class ConsoleState:
 
     def set_pace(self, factor: float) -> float:
         """Multiply the polling intervals by `factor`, within limits, and return their new multiple of the default."""
-        self.pace = min(PACE_MOST, max(PACE_LEAST, self.pace * factor))
+        self.pace = min(MAX_PACE, max(MIN_PACE, self.pace * factor))
         self.feed.pace(self.pace)
         return self.pace
 
-    def surroundings(self) -> Surroundings:
+    def surroundings(self) -> HeaderContext:
         """Return the header's data other than the snapshot: cluster name, lock state, data age, health and rates."""
         heard_at = self.feed.heard_at()
         response_age_s = None if heard_at is None else self.monotonic() - heard_at
         period_s = self.feed.period_s()
         settings = self.settings
-        return Surroundings(
+        return HeaderContext(
             settings.name,
             settings.environment,
             settings.color,
@@ -206,12 +208,12 @@ class ConsoleState:
             settings.lock.is_locked,
             settings.lock.remaining_s,
             self._age_line(response_age_s, period_s),
-            verdict(
+            health_verdict(
                 self.snapshot,
                 self.problems,
                 times=self.times,
                 now=self.now(),
-                silence_s=None if self.is_paused else silence(response_age_s, period_s),
+                silence_s=None if self.is_paused else stale_age(response_age_s, period_s),
                 error=self.feed.last_error(),
             ),
             self.rates,

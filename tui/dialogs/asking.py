@@ -14,7 +14,7 @@ from ktui.widgets.forms.form import FormScreen, Values
 _RETRY_HINT: Final = "Press esc to return to the form, then ctrl+s to try again."
 
 
-async def ask_and_show(
+async def run_form_flow(
     app: DialogHost,
     make_form: Callable[[], FormScreen],
     change_of: Callable[[Values], Awaitable[Change]],

@@ -12,21 +12,21 @@ from textual.message import Message
 
 from ktui.adapters.changes.change import Change, ConfirmKind
 from ktui.adapters.changes.groups.reset_change import ResetOffsets
-from ktui.adapters.changes.plan import ChangeProgress, Plan
-from ktui.adapters.changes.registry import operation_of
-from ktui.adapters.changes.topics.several import MOST
+from ktui.adapters.changes.plan import ChangePlan, ChangeProgress
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.topics.several import MAX_BULK_TOPICS
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.common.errors import AdapterError, NotSupported, RequestError
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
 from ktui.aliases import method_aliases
-from ktui.tui.console.asking import on_feed
+from ktui.tui.console.asking import run_on_feed
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.dialogs.change_plan import READING, outcome_lines, plan_lines, went_well, where_line
+from ktui.tui.dialogs.change_plan import READING, is_successful, outcome_lines, plan_lines, target_line
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.confirm import ConfirmName
-from ktui.widgets.text.cells import Line, Run, Tone, line, plain
+from ktui.widgets.text.cells import Line, TextRun, Tone, line, plain
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 _PROMPTS: Final = {
     ConfirmKind.YES: "Type yes to confirm",
@@ -42,11 +42,13 @@ _EXPECTED_INPUT: Final = {
 
 LINE_S: Final = 3.0
 """The time that a success notification stays visible, per line."""
-UNREAD_S: Final = 60.0
+FAILURE_TIMEOUT_S: Final = 60.0
 """The time that a failure notification stays visible. It is longer because the user may not be watching."""
-AGAIN_S: Final = 2.0
+RETRY_INTERVAL_S: Final = 2.0
 """The interval between checks for whether a group's members have stopped."""
-_WAITING: Final = line(Run("Keep this dialog open. The plan appears once the group is empty.", Tone.ACCENT))
+_WAITING: Final = line(
+    TextRun("Keep this dialog open. The plan appears once the group is empty.", Tone.ACCENT)
+)
 _RESTART_HINT: Final = (line("You can restart the group's members now."),)
 
 
@@ -80,16 +82,16 @@ class ChangeDialog(ConfirmName):
         if_refused: str = "",
     ) -> None:
         """Set up the dialog. `if_refused` is the hint shown if the change is rejected."""
-        operation = operation_of(change)
+        operation = operation_for(change)
         confirmation = operation.confirmation(change)
         subject = operation.subject(change)
         self._subject = subject.text
-        names = (line(safe(", ".join(subject.names[:MOST]))),) if len(subject.names) > 1 else ()
+        names = (line(safe(", ".join(subject.names[:MAX_BULK_TOPICS]))),) if len(subject.names) > 1 else ()
         settings = state.settings
         suffix = ", including leading and trailing spaces:" if confirmation.has_surrounding_spaces else ":"
         super().__init__(
             title,
-            (where_line(self._subject, settings.name, settings.environment), *names, READING),
+            (target_line(self._subject, settings.name, settings.environment), *names, READING),
             expected=safe(confirmation.expected),
             action=action,
             prompt=prompt or f"{_PROMPTS[confirmation.kind]}{suffix}",
@@ -102,7 +104,7 @@ class ChangeDialog(ConfirmName):
         self._if_refused = if_refused
         self._typed_text = confirmation.expected
         self.is_done = False
-        self._planning: asyncio.Task[Plan] | None = None
+        self._planning: asyncio.Task[ChangePlan] | None = None
         self._has_waited = False
         """Whether the dialog had to wait for a group's members to stop."""
         self._command = ""
@@ -115,7 +117,7 @@ class ChangeDialog(ConfirmName):
         self._planning.add_done_callback(_consume_exception)
         self.run_worker(self._show_plan(self._planning), exit_on_error=False)
 
-    async def _plan_when_possible(self) -> Plan:
+    async def _plan_when_possible(self) -> ChangePlan:
         """Plan the change, retrying while the consumer group still has members.
 
         The user then does not have to request the change again after stopping them. Permissions are checked
@@ -124,48 +126,48 @@ class ChangeDialog(ConfirmName):
         settings = self._state.settings
         while True:
             try:
-                return await on_feed(self._state.feed, self._plan)
+                return await run_on_feed(self._state.feed, self._plan)
             except RequestError as error:
                 if error.code != ErrorCode.NON_EMPTY_GROUP:
                     raise
                 if not self._has_waited:
-                    await on_feed(self._state.feed, self._check_allowed)
+                    await run_on_feed(self._state.feed, self._check_allowed)
                     self._has_waited = True
-                where = where_line(self._subject, settings.name, settings.environment)
+                where = target_line(self._subject, settings.name, settings.environment)
                 reason = re.sub(
                     r" was not \w+: it has ", " has ", str(error), count=1
                 )  # Nothing has been attempted yet.
-                self.wait((where, line(Run(f"▲ {safe(reason)}", Tone.WARN)), _WAITING))
-                await asyncio.sleep(AGAIN_S)
+                self.wait((where, line(TextRun(f"▲ {safe(reason)}", Tone.WARN)), _WAITING))
+                await asyncio.sleep(RETRY_INTERVAL_S)
                 if not self.is_open:
                     raise
 
-    async def _check_allowed(self, cluster: Cluster) -> None:
+    async def _check_allowed(self, cluster: LiveCluster) -> None:
         """Raise the first refusal as an error if the change is not allowed."""
         if refusals := await cluster.operator.refusals(self._change):
             raise refusals[0].as_error()
 
-    async def _plan(self, cluster: Cluster) -> Plan:
+    async def _plan(self, cluster: LiveCluster) -> ChangePlan:
         """Build the plan, and have the cluster validate the change if the operation supports a dry run."""
         plan = await cluster.operator.plan(self._change)
         if not plan.refusals:
-            with contextlib.suppress(NotSupported):
+            with contextlib.suppress(NotSupportedError):
                 await cluster.operator.validate(plan.change)
         return plan
 
-    def format_plan(self, plan: Plan) -> tuple[Line, ...]:
+    def format_plan(self, plan: ChangePlan) -> tuple[Line, ...]:
         """Format the plan as the lines of the dialog's body."""
         settings = self._state.settings
         return plan_lines(plan, settings.name, settings.environment)
 
-    async def _show_plan(self, planning: asyncio.Task[Plan]) -> None:
+    async def _show_plan(self, planning: asyncio.Task[ChangePlan]) -> None:
         """Wait for the plan and display it, or display the error that prevented planning."""
         settings = self._state.settings
         try:
             plan = await asyncio.shield(planning)
         except AdapterError as error:
-            where = where_line(self._subject, settings.name, settings.environment)
-            self.set_body((where, (Run(f"✕ {safe(str(error))}", Tone.BAD),)))
+            where = target_line(self._subject, settings.name, settings.environment)
+            self.set_body((where, (TextRun(f"✕ {safe(str(error))}", Tone.BAD),)))
             self.refuse()
             return
         self._command = safe(plan.command)
@@ -178,7 +180,7 @@ class ChangeDialog(ConfirmName):
         """Mark the change as rejected and show the hint on how to continue."""
         super().refuse()
         if self.is_refused and self._if_refused:
-            self.set_status((line(Run(self._if_refused, Tone.MUTED)),))
+            self.set_status((line(TextRun(self._if_refused, Tone.MUTED)),))
 
     def action_copy_command(self) -> None:
         """Copy the equivalent shell command to the clipboard."""
@@ -196,7 +198,7 @@ class ChangeDialog(ConfirmName):
         try:
             assert self._planning is not None
             plan = await asyncio.shield(self._planning)
-            outcome = await on_feed(
+            outcome = await run_on_feed(
                 self._state.feed,
                 lambda cluster: cluster.operator.apply(
                     plan, typed=self._typed_text, report=self._post_progress
@@ -206,10 +208,11 @@ class ChangeDialog(ConfirmName):
             self._state.changes_done += outcome.is_done
             may_start = outcome.is_done and self._has_waited and isinstance(self._change, ResetOffsets)
             self._show_outcome(
-                (*outcome_lines(outcome), *(_RESTART_HINT if may_start else ())), went_well=went_well(outcome)
+                (*outcome_lines(outcome), *(_RESTART_HINT if may_start else ())),
+                went_well=is_successful(outcome),
             )
         except AdapterError as error:
-            self._show_outcome(((Run(safe(str(error)), Tone.BAD),),), went_well=False)
+            self._show_outcome(((TextRun(safe(str(error)), Tone.BAD),),), went_well=False)
 
     def _post_progress(self, progress: ChangeProgress) -> None:
         """Post a progress update to the dialog. This runs on the feed's thread, where posting is safe."""
@@ -218,7 +221,7 @@ class ChangeDialog(ConfirmName):
     def on_change_dialog_progressed(self, event: Progressed) -> None:
         """Show a progress update in the status line."""
         event.stop()
-        self.set_status((line(Run(safe(event.sentence), Tone.MUTED)),))
+        self.set_status((line(TextRun(safe(event.sentence), Tone.MUTED)),))
 
     def _show_outcome(self, lines: tuple[Line, ...], *, went_well: bool) -> None:
         """Refresh the console and report the outcome.
@@ -247,12 +250,12 @@ class ChangeDialog(ConfirmName):
             "\n".join(map(plain, lines)),
             title=safe(self._subject),
             severity="information" if went_well else "error",
-            timeout=LINE_S * (1 + len(lines)) if went_well else UNREAD_S,
+            timeout=LINE_S * (1 + len(lines)) if went_well else FAILURE_TIMEOUT_S,
             markup=False,
         )
 
 
-def _consume_exception(planning: asyncio.Task[Plan]) -> None:
+def _consume_exception(planning: asyncio.Task[ChangePlan]) -> None:
     """Retrieve a planning task's exception, so that asyncio does not log it when nobody awaits the plan."""
     if not planning.cancelled():
         planning.exception()

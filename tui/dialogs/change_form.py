@@ -15,22 +15,22 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.typed.fields import (
     AnyField,
     Field,
-    FieldFault,
-    Now,
+    FieldError,
+    FieldTimeContext,
     OneOf,
     Values,
-    each_line,
-    moment,
-    positive_number,
-    value_of,
-    whole_number,
+    parse_field_value,
+    parse_positive_number,
+    parse_whole_number,
+    parse_zoned_timestamp,
+    split_lines,
 )
-from ktui.adapters.typed.moments import written
+from ktui.adapters.typed.moments import format_timestamp_ms
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty.terminal import is_served
 from ktui.widgets.forms.form import FormScreen
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
-from ktui.widgets.text.cells import Run, Tone, line
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 YES: Final = "yes"
 NO: Final = "no"
@@ -51,7 +51,7 @@ class ChangeForm(FormScreen):
         operation: Operation[Any],
         title: str,
         here: Mapping[str, Any],
-        now: Now,
+        now: FieldTimeContext,
         snapshot: ClusterSnapshot,
         *,
         offered: Mapping[str, str] | None = None,
@@ -60,7 +60,7 @@ class ChangeForm(FormScreen):
         the inputs.
         """
         self._operation, self._known, self._now, self._snapshot = operation, here, now, snapshot
-        self._asked_fields = asked_for(operation, here)
+        self._asked_fields = form_fields(operation, here)
         self._offered = offered or {}
         hints = operation.hints(snapshot, here)
         specs = tuple(
@@ -71,14 +71,14 @@ class ChangeForm(FormScreen):
             specs,
             check=self.faults,
             action="Review plan",
-            intro=(line(Run(operation.intro, Tone.MUTED)),) if operation.intro else (),
+            intro=(line(TextRun(operation.intro, Tone.MUTED)),) if operation.intro else (),
         )
 
     def faults(self, typed: Mapping[str, str]) -> Mapping[str, str]:
         """Validate the input and return an error message per field. An error under the empty key appears below
         all fields.
         """
-        values, errors = read_all(self._asked_fields, typed, self._now, self._offered)
+        values, errors = parse_fields(self._asked_fields, typed, self._now, self._offered)
         if errors:
             return errors
         try:
@@ -89,37 +89,37 @@ class ChangeForm(FormScreen):
         return self._operation.field_errors(self._snapshot, change)
 
 
-def read_all(
+def parse_fields(
     fields: Iterable[AnyField],
     typed: Mapping[str, str],
-    now: Now,
+    now: FieldTimeContext,
     offered: Mapping[str, str] = NOTHING_OFFERED,
 ) -> tuple[dict[str, Any], dict[str, str]]:
     """Parse the typed text of the fields, and return the valid values and an error message for each invalid input."""
     values, errors = {}, {}
     for field in fields:
         try:
-            values[field.name] = read_typed(field, typed, now, offered)
-        except FieldFault as error:
+            values[field.name] = parse_field(field, typed, now, offered)
+        except FieldError as error:
             errors[error.field.name] = safe(error.sentence)
     return values, errors
 
 
-def values_typed(
+def parse_form(
     operation: Operation[Any],
     typed: Mapping[str, str],
-    now: Now,
+    now: FieldTimeContext,
     *,
     known: Values = NOTHING_KNOWN,
     offered: Mapping[str, str] = NOTHING_OFFERED,
 ) -> dict[str, Any]:
-    """Parse the values of all fields that the operation's form asks for. Raises FieldFault for the first
+    """Parse the values of all fields that the operation's form asks for. Raises FieldError for the first
     invalid input.
     """
-    return {field.name: read_typed(field, typed, now, offered) for field in asked_for(operation, known)}
+    return {field.name: parse_field(field, typed, now, offered) for field in form_fields(operation, known)}
 
 
-def asked_for(operation: Operation[Any], known: Values = NOTHING_KNOWN) -> tuple[AnyField, ...]:
+def form_fields(operation: Operation[Any], known: Values = NOTHING_KNOWN) -> tuple[AnyField, ...]:
     """Return the operation's fields that the form must ask for.
 
     `known` holds the values that the selection supplies, by field name.
@@ -140,12 +140,15 @@ def asked_for(operation: Operation[Any], known: Values = NOTHING_KNOWN) -> tuple
     return tuple(field for field in operation.fields if field.name not in known and needs_input(field))
 
 
-def read_typed(
-    field: AnyField, typed: Mapping[str, str], now: Now, offered: Mapping[str, str] = NOTHING_OFFERED
+def parse_field(
+    field: AnyField,
+    typed: Mapping[str, str],
+    now: FieldTimeContext,
+    offered: Mapping[str, str] = NOTHING_OFFERED,
 ) -> Any:
     """Parse one field's typed text into its value, or into the chosen option's name and value for a `OneOf` field.
 
-    Raises FieldFault if the text is invalid.
+    Raises FieldError if the text is invalid.
     """
     text = typed.get(field.name, "")
     if isinstance(field, OneOf):
@@ -157,32 +160,32 @@ def read_typed(
         option_name, option = option.name, replace(option, name=_option_input_name(field, option))
         option_text = typed.get(option.name, "").strip()
         if not option_text:
-            raise FieldFault(option, "is required")
-        return option_name, value_of(
+            raise FieldError(option, "is required")
+        return option_name, parse_field_value(
             option, _split_names(option, option_text) if option.is_many else option_text, now
         )
     if field.is_flag:
         return text == YES
     if field.is_secret:
         if text and typed.get(field.name + _REPEAT_SUFFIX, "") != text:
-            raise FieldFault(replace(field, name=field.name + _REPEAT_SUFFIX), "the two entries do not match")
-        return value_of(field, text, now)
+            raise FieldError(replace(field, name=field.name + _REPEAT_SUFFIX), "the two entries do not match")
+        return parse_field_value(field, text, now)
     text, initial_text = text.strip(), offered.get(field.name, "")
     if (
         field.emptied and initial_text
     ):  # Someone may have changed the value since, so an untouched input must not set it back.
         text = "" if text == initial_text else text or field.emptied
-    return value_of(field, _split_names(field, text) if field.is_many else text, now)
+    return parse_field_value(field, _split_names(field, text) if field.is_many else text, now)
 
 
 def _split_names(field: Field, text: str) -> list[str]:
     """Split the text of a multi-value field into names.
 
-    Raises FieldFault if the text has only separators, because an empty list would mean "all".
+    Raises FieldError if the text has only separators, because an empty list would mean "all".
     """
     names = [*field.split(text)]
     if text.strip() and not names:
-        raise FieldFault(field, "enter at least one name")
+        raise FieldError(field, "enter at least one name")
     return names
 
 
@@ -191,7 +194,9 @@ def _option_input_name(choice: OneOf, option: Field) -> str:
     return f"{choice.name} {option.value_label.lower()}"
 
 
-def _choice_specs(field: OneOf, offered: Mapping[str, str], hint: str, now: Now) -> Iterator[FieldSpec]:
+def _choice_specs(
+    field: OneOf, offered: Mapping[str, str], hint: str, now: FieldTimeContext
+) -> Iterator[FieldSpec]:
     """Yield the input for a choice, with the offered option first, followed by the value inputs that its
     options need.
     """
@@ -214,7 +219,7 @@ def _choice_specs(field: OneOf, offered: Mapping[str, str], hint: str, now: Now)
 
 
 def _input_specs(
-    field: AnyField, offered: Mapping[str, str], hints: Mapping[str, str], now: Now
+    field: AnyField, offered: Mapping[str, str], hints: Mapping[str, str], now: FieldTimeContext
 ) -> Iterator[FieldSpec]:
     """Yield the form inputs for a field: several for a choice, two for a secret and one otherwise."""
     text, hint = offered.get(field.name, ""), hints.get(field.name, "")
@@ -226,14 +231,14 @@ def _input_specs(
         yield FieldSpec(field.name, field.label, kind=FieldKind.SECRET, hint=hint, required=field.is_needed)
         yield FieldSpec(field.name + _REPEAT_SUFFIX, f"{field.label} again", kind=FieldKind.SECRET)
         return
-    yield line_of(field, text, hint or _field_hint(field, now))
+    yield input_spec(field, text, hint or _field_hint(field, now))
 
 
-def line_of(field: Field, text: str = "", hint: str = "") -> FieldSpec:
+def input_spec(field: Field, text: str = "", hint: str = "") -> FieldSpec:
     """Return the specification of the form input for a field, with `text` as its initial value."""
     choices = (NO, YES) if field.is_flag else field.choices
-    is_number = field.read in (whole_number, positive_number) and not field.is_many
-    kind = FieldKind.LINES if field.split is each_line else FieldKind.INT if is_number else FieldKind.TEXT
+    is_number = field.read in (parse_whole_number, parse_positive_number) and not field.is_many
+    kind = FieldKind.LINES if field.split is split_lines else FieldKind.INT if is_number else FieldKind.TEXT
     return FieldSpec(
         field.name,
         field.label,
@@ -251,12 +256,16 @@ def _is_server_file(field: Field) -> bool:
     return field.is_file and is_served()
 
 
-def _field_hint(field: Field, now: Now) -> str:
+def _field_hint(field: Field, now: FieldTimeContext) -> str:
     """Return a field's hint. The hint of a time field names the default time zone."""
-    return moment_hint(now.ms(), now.zone) if field.read is moment else field.hint or field.help
+    return (
+        time_format_hint(now.ms(), now.zone)
+        if field.read is parse_zoned_timestamp
+        else field.hint or field.help
+    )
 
 
-def moment_hint(now_ms: int, zone: tzinfo | None) -> str:
+def time_format_hint(now_ms: int, zone: tzinfo | None) -> str:
     """Return examples of the accepted time formats, with the name of the default time zone."""
-    name = written(now_ms, zone).rpartition(" ")[2]
+    name = format_timestamp_ms(now_ms, zone).rpartition(" ")[2]
     return f"2026-01-31 12:00 ({name}), 12:00 or 2h ago"

@@ -5,62 +5,64 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui.adapters.changes.plan import Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
 from ktui.tui.text.sanitise import safe
-from ktui.widgets.text.cells import Line, Run, Tone, line
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
-READING = line(Run("Preparing the plan…", Tone.MUTED))
+READING = line(TextRun("Preparing the plan…", Tone.MUTED))
 _MAX_FACTS_BEFORE_WARNINGS: Final = 6
 """The maximum number of facts that still leaves space for the warnings in a 24-line terminal."""
 _SUCCESS_STATES = frozenset({OutcomeState.DONE, OutcomeState.STARTED})
 
 
-def where_line(subject: str, cluster: str, environment: str | None) -> Line:
+def target_line(subject: str, cluster: str, environment: str | None) -> Line:
     """Return the line that names the resource being changed, its cluster and the environment."""
     suffix = f" ({safe(environment)})" if environment else ""
     return line(
-        Run(safe(subject), Tone.TITLE),
+        TextRun(safe(subject), Tone.TITLE),
         "   in  ",
-        Run(f"{safe(cluster)}{suffix}", Tone.BAD if suffix else Tone.NORMAL),
+        TextRun(f"{safe(cluster)}{suffix}", Tone.BAD if suffix else Tone.NORMAL),
     )
 
 
-def plan_lines(plan: Plan, cluster: str, environment: str | None) -> tuple[Line, ...]:
+def plan_lines(plan: ChangePlan, cluster: str, environment: str | None) -> tuple[Line, ...]:
     """Format any plan as lines: its target, refusals, facts, warnings and undo instructions."""
     return tuple(_iter_plan_lines(plan, cluster, environment))
 
 
-def _iter_plan_lines(plan: Plan, cluster: str, environment: str | None) -> Iterator[Line]:
+def _iter_plan_lines(plan: ChangePlan, cluster: str, environment: str | None) -> Iterator[Line]:
     """Yield the lines of a plan, putting the warnings before the facts if there are many facts."""
-    yield where_line(plan.subject.text, cluster, environment)
+    yield target_line(plan.subject.text, cluster, environment)
     yield from refusal_lines(plan)
     facts = [line(safe(fact)) for fact in plan.facts]
     warnings = list(warning_lines(plan))
     # A long list of facts would push the warnings off the screen.
     yield from (*facts, *warnings) if len(facts) <= _MAX_FACTS_BEFORE_WARNINGS else (*warnings, *facts)
-    yield line(Run(f"To undo: {safe(plan.undo)}", Tone.MUTED))
+    yield line(TextRun(f"To undo: {safe(plan.undo)}", Tone.MUTED))
 
 
-def warning_lines(plan: Plan) -> Iterator[Line]:
+def warning_lines(plan: ChangePlan) -> Iterator[Line]:
     """Return one line for each warning in the plan."""
-    return ((Run(f"▲ {safe(warning)}", Tone.WARN),) for warning in plan.warnings)
+    return ((TextRun(f"▲ {safe(warning)}", Tone.WARN),) for warning in plan.warnings)
 
 
-def refusal_lines(plan: Plan) -> Iterator[Line]:
+def refusal_lines(plan: ChangePlan) -> Iterator[Line]:
     """Yield one line for each reason that the plan cannot be applied."""
     for refusal in plan.refusals:
-        yield (Run(f"✕ {safe(refusal.sentence)}", Tone.BAD),)
+        yield (TextRun(f"✕ {safe(refusal.sentence)}", Tone.BAD),)
 
 
-def went_well(outcome: Outcome) -> bool:
+def is_successful(outcome: ChangeOutcome) -> bool:
     """Return whether the change completed or started successfully."""
     return outcome.state in _SUCCESS_STATES
 
 
-def outcome_lines(outcome: Outcome) -> tuple[Line, ...]:
+def outcome_lines(outcome: ChangeOutcome) -> tuple[Line, ...]:
     """Format a change's outcome as lines: its summary, its notes and the paths of any saved definitions."""
-    tone = Tone.GOOD if went_well(outcome) else Tone.WARN
-    lines: list[Line] = [(Run(safe(outcome.sentence), tone),)]
+    tone = Tone.GOOD if is_successful(outcome) else Tone.WARN
+    lines: list[Line] = [(TextRun(safe(outcome.sentence), tone),)]
     lines += [line(safe(note)) for note in outcome.notes]
-    lines += [line(Run(f"Definition saved to {safe(str(path))}", Tone.MUTED)) for path in outcome.saved_to]
+    lines += [
+        line(TextRun(f"Definition saved to {safe(str(path))}", Tone.MUTED)) for path in outcome.saved_to
+    ]
     return tuple(lines)

@@ -8,13 +8,13 @@ from typing import Any, Final, Protocol
 from textual.screen import Screen
 
 from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.registry import operation_of
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.common.errors import AdapterError
 from ktui.aliases import method_aliases
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 
-PATIENCE_S: Final = 3.0
+PREFETCH_TIMEOUT_S: Final = 3.0
 """The time to wait for optional data before a form opens."""
 
 
@@ -59,7 +59,7 @@ async def show_change(app: DialogHost, change: Change, title: str, action: str, 
     Return False if the change is invalid or was rejected, and True otherwise.
     """
     try:
-        operation_of(change).check(change)
+        operation_for(change).check(change)
     except AdapterError as error:
         app.refuse(str(error))
         return False

@@ -10,14 +10,14 @@ from typing import Any
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operation import Operation
-from ktui.adapters.changes.registry import BY_NAME
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.typed.fields import Field, Now, Values
+from ktui.adapters.typed.fields import Field, FieldTimeContext, Values
 from ktui.tui.actions.command_kinds import Command
-from ktui.tui.actions.kinds import kind_of
+from ktui.tui.actions.kinds import resource_type_of
 from ktui.tui.actions.selected import Selection
-from ktui.tui.dialogs.asking import ask_and_show
-from ktui.tui.dialogs.change_form import NOTHING_OFFERED, ChangeForm, asked_for, values_typed
+from ktui.tui.dialogs.asking import run_form_flow
+from ktui.tui.dialogs.change_form import NOTHING_OFFERED, ChangeForm, form_fields, parse_form
 from ktui.tui.dialogs.host import DialogHost, show_change
 from ktui.tui.text.sanitise import safe
 
@@ -45,13 +45,13 @@ async def open_change(app: DialogHost, command: Command, chosen: Selection) -> N
         return
     if command.makes_new:
         chosen = Selection()
-    elif (kind := kind_of(chosen.thing)) is not None and command not in kind.commands:
+    elif (kind := resource_type_of(chosen.thing)) is not None and command not in kind.commands:
         # The user of a quota is not a SCRAM user, although both use the same field name.
         chosen = replace(chosen, thing=None)
-    await ask(app, BY_NAME[command.operation], chosen)
+    await prompt_for_change(app, OPERATIONS_BY_NAME[command.operation], chosen)
 
 
-async def ask(
+async def prompt_for_change(
     app: DialogHost, operation: Operation[Any], chosen: Selection, offered: Mapping[str, str] | None = None
 ) -> None:
     """Take an operation's values from the selection, ask for the rest in a form and show the plan.
@@ -79,10 +79,12 @@ async def ask(
         resource.text if resource is not None and is_resource_only else ", ".join(map(str, here.values()))
     )
     title = _operation_title(operation)
-    await fill_in(app, operation, here, f"{title}: {safe(subject)}" if subject else title, offered=offered)
+    await show_change_form(
+        app, operation, here, f"{title}: {safe(subject)}" if subject else title, offered=offered
+    )
 
 
-async def fill_in(
+async def show_change_form(
     app: DialogHost,
     operation: Operation[Any],
     here: Values,
@@ -97,10 +99,10 @@ async def fill_in(
     """
     title = _operation_title(operation)
     action = operation.action or title.partition(" ")[0].capitalize()
-    if not asked_for(operation, here):
+    if not form_fields(operation, here):
         await show_change(app, operation.build_change(here), title, action)
         return
-    now = Now(app.state.clock_ms, app.state.times.shown_zone)
+    now = FieldTimeContext(app.state.clock_ms, app.state.times.shown_zone)
 
     def create_form() -> ChangeForm:
         """Create a fresh form for the operation."""
@@ -108,13 +110,13 @@ async def fill_in(
 
     async def build_change(typed: Mapping[str, str]) -> Change:
         """Build the change from the form's text, reading any files that it refers to."""
-        parsed = values_typed(operation, typed, now, known=here, offered=offered)
+        parsed = parse_form(operation, typed, now, known=here, offered=offered)
         change: Change = await asyncio.to_thread(
             operation.with_files, operation.build_change({**here, **parsed})
         )
         return change if finish is None else await finish(change)
 
-    await ask_and_show(app, create_form, build_change, title=title, action=action)
+    await run_form_flow(app, create_form, build_change, title=title, action=action)
 
 
 def _operation_title(operation: Operation[Any]) -> str:

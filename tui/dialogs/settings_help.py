@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.changes.topics.configs import for_people
+from ktui.adapters.changes.topics.configs import humanize_config_value
 from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
@@ -16,10 +16,10 @@ _TAG: Final = re.compile(r"<[^>]{1,200}>")
 _SENTENCE_END: Final = re.compile(r"[.!?](?= [A-Z`'\"]|$)")
 _MAX_LENGTH: Final = 300
 _MAX_NAMES: Final = 6
-Known = Mapping[str, "ConfigValue"]
+KnownConfigs = Mapping[str, "ConfigValue"]
 
 
-def about(key: str, known: Known, *, tells_value: bool = True) -> str:
+def config_help_text(key: str, known: KnownConfigs, *, tells_value: bool = True) -> str:
     """Describe a config key's current value, type and documentation.
 
     For an incomplete key, list the names that start with it. Return an empty string if nothing is known. Turn
@@ -32,10 +32,10 @@ def about(key: str, known: Known, *, tells_value: bool = True) -> str:
             return f"No config name starts with {safe(key)}." if key and known else ""
         more = ", …" if len(matches) > _MAX_NAMES else ""
         return f"{', '.join(map(safe, matches[:_MAX_NAMES]))}{more}"
-    documentation = whole_sentences(safe(" ".join(_TAG.sub("", value.documentation or "").split())))
+    documentation = truncate_to_sentences(safe(" ".join(_TAG.sub("", value.documentation or "").split())))
     if not tells_value:
         return f"{safe(key)}{_type_phrase(value, ' is')}. {documentation}".strip()
-    current = "***" if value.is_sensitive else safe(for_people(key, value.value or "(none)"))
+    current = "***" if value.is_sensitive else safe(humanize_config_value(key, value.value or "(none)"))
     return (
         f"{safe(key)} is {current} ({value.source.value}){_type_phrase(value, ',')}. {documentation}".strip()
     )
@@ -48,7 +48,7 @@ def _type_phrase(value: ConfigValue, prefix: str) -> str:
     return f"{prefix} {'an' if value.type.value == 'int' else 'a'} {value.type.value}"
 
 
-def whole_sentences(words: str) -> str:
+def truncate_to_sentences(words: str) -> str:
     """Shorten long text to the whole sentences that fit the length limit.
 
     If even the first sentence is too long, cut it after a word and append `…`.

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.changes.lock import Lock
+from ktui.adapters.changes.lock import WriteLock
 from ktui.tui.dialogs.host import DialogHost
 from ktui.tui.text.formats import duration_ms
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.confirm import ConfirmName
-from ktui.widgets.text.cells import Run, Tone, line
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 UNLOCKED_S: Final = 15 * 60
 
@@ -17,14 +17,14 @@ UNLOCKED_S: Final = 15 * 60
 class UnlockDialog(ConfirmName):
     """A dialog that unlocks changes for 15 minutes once the user types the cluster name."""
 
-    def __init__(self, lock: Lock, cluster: str, environment: str | None, *, key: str = "L") -> None:
+    def __init__(self, lock: WriteLock, cluster: str, environment: str | None, *, key: str = "L") -> None:
         suffix = f" ({safe(environment)})" if environment else ""
         body = (
-            line("Changes to  ", Run(f"{safe(cluster)}{suffix}", Tone.BAD), "  are locked."),
+            line("Changes to  ", TextRun(f"{safe(cluster)}{suffix}", Tone.BAD), "  are locked."),
             line(
                 f"Changes stay unlocked for {duration_ms(UNLOCKED_S * 1000)}. Press {key} to lock them earlier."
             ),
-            line(Run("Each change still requires its own confirmation.", Tone.MUTED)),
+            line(TextRun("Each change still requires its own confirmation.", Tone.MUTED)),
         )
         super().__init__(
             "Unlock changes",
@@ -41,7 +41,7 @@ class UnlockDialog(ConfirmName):
         super().handle_confirmation()
 
 
-async def turn_lock(app: DialogHost) -> None:
+async def toggle_lock(app: DialogHost) -> None:
     """Lock changes immediately, or unlock them after the user types the cluster name. Run this in a worker."""
     settings, key = app.state.settings, app.state.key("lock")
     dialog = UnlockDialog(settings.lock, settings.name, settings.environment, key=key)

@@ -6,18 +6,18 @@ import json
 from datetime import UTC, datetime
 from typing import Any
 
-from ktui.adapters.timeline.entries import Entry, Value
+from ktui.adapters.timeline.entries import EntryValue, TimelineEntry
 
 OBSERVED = "observed"
 """The marker in `detail` for a change that was detected by comparing two responses."""
 
 
-def entry_line(entry: Entry) -> str:
+def entry_line(entry: TimelineEntry) -> str:
     """Serialize a timeline entry as one line of JSON, without a trailing newline."""
     return json.dumps(entry_document(entry), ensure_ascii=False)
 
 
-def entry_document(entry: Entry) -> dict[str, Any]:
+def entry_document(entry: TimelineEntry) -> dict[str, Any]:
     """Convert a timeline entry to a JSON object, omitting fields that are unknown or do not apply."""
     cause = entry.cause
     happened_at = entry.stamp.happened_at
@@ -49,7 +49,7 @@ def _drop_none(document: dict[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in document.items() if value is not None}
 
 
-def _to_json_value(value: Value) -> Any:
+def _to_json_value(value: EntryValue) -> Any:
     """Convert a tuple to a list, and return any other value unchanged."""
     return list(value) if isinstance(value, tuple) else value
 

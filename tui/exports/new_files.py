@@ -8,7 +8,7 @@ from pathlib import Path
 from ktui.tui.text.sanitise import safe
 
 
-def write_new(stem: str, contents: Mapping[str, Iterable[str]], what: str = "") -> str:
+def write_new_files(stem: str, contents: Mapping[str, Iterable[str]], what: str = "") -> str:
     """Write one file per extension in `contents`, and return a message with the file names or the error.
 
     An existing file is never overwritten, and writing stops at the first error. `what` precedes the file names

@@ -7,8 +7,8 @@ import re
 from base64 import b64encode
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui.adapters.common.decoded_text import Reading, RecordPart, TextForm
-from ktui.adapters.common.exact_json import exact_text, last_of_each
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
 from ktui.adapters.records.record import Record
 
 if TYPE_CHECKING:
@@ -39,7 +39,7 @@ def record_document(record: Record, decoder: Decoder | None = None) -> Json:
     """
     document, decoded = _build_document(record, decoder)
     if decoded:
-        document["decoded"] = {name: last_of_each(text) for name, text in decoded.items()}
+        document["decoded"] = {name: parse_json_last_wins(text) for name, text in decoded.items()}
     return document
 
 
@@ -55,10 +55,10 @@ def _build_document(record: Record, decoder: Decoder | None) -> tuple[Json, dict
         "offset": record.offset,
         "timestamp": record.timestamp if record.timestamp >= 0 else None,
         "timestamp_type": str(record.timestamp_type),
-        "key": plain_json(record.key),
-        "value": plain_json(record.value),
+        "key": bytes_to_json(record.key),
+        "value": bytes_to_json(record.value),
         "headers": [
-            [plain_json(name.encode("utf-8", "surrogateescape")), plain_json(value)]
+            [bytes_to_json(name.encode("utf-8", "surrogateescape")), bytes_to_json(value)]
             for name, value in headers
         ],
         "size": record.size,
@@ -85,7 +85,7 @@ def _build_document(record: Record, decoder: Decoder | None) -> tuple[Json, dict
     return document, decoded
 
 
-def plain_json(data: bytes | None) -> str | Json | None:
+def bytes_to_json(data: bytes | None) -> str | Json | None:
     """Convert bytes to a string if they are UTF-8, or to `{"base64": …}` otherwise. None stays None."""
     if data is None:
         return None
@@ -95,7 +95,7 @@ def plain_json(data: bytes | None) -> str | Json | None:
         return {"base64": b64encode(data).decode()}
 
 
-def _decoded_fields(reading: Reading, part: RecordPart) -> dict[str, str]:
+def _decoded_fields(reading: DecodedText, part: RecordPart) -> dict[str, str]:
     """Return the `decoded` fields for a key or value as serialized JSON: its data and type, or why it was not
     decoded.
     """
@@ -109,12 +109,12 @@ def _decoded_fields(reading: Reading, part: RecordPart) -> dict[str, str]:
     return {**data, **{name: json.dumps(text) for name, text in metadata.items() if text}}
 
 
-def _to_ascii_json(reading: Reading) -> str:
+def _to_ascii_json(reading: DecodedText) -> str:
     """Return the decoded JSON as one ASCII line without duplicate fields.
 
     Raises RecursionError if the data is nested too deeply.
     """
     text = reading.text
     if reading.form is TextForm.JSON_SCHEMA:  # This text is still exactly as the producer wrote it.
-        text = exact_text(last_of_each(text))
+        text = dump_exact_json(parse_json_last_wins(text))
     return text if text.isascii() else _NON_ASCII.sub(lambda match: json.dumps(match[0])[1:-1], text)

@@ -6,19 +6,19 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import Command, HelpGroup, Where
-from ktui.tui.actions.kind import Kind
+from ktui.tui.actions.command_kinds import Command, CommandLocation, HelpGroup
+from ktui.tui.actions.kind import ResourceType
 from ktui.tui.actions.screen import Screen
-from ktui.tui.actions.selected import Thing
+from ktui.tui.actions.selected import Resource
 from ktui.tui.kinds.topics import TOPICS_FILTER
 
 if TYPE_CHECKING:
     from ktui.adapters.acls.model import AclEntry
-    from ktui.tui.actions.rights import Seen
+    from ktui.tui.actions.rights import DataAccess
 
 
 @frozen
-class RuleHere(Thing):
+class SelectedAcl(Resource):
     """The ACL under the cursor."""
 
     kind = "rule"
@@ -30,22 +30,22 @@ class RuleHere(Thing):
         return {"entries": (self.entry,)}
 
 
-def _read_access() -> tuple[Seen, ...]:
+def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view ACLs."""
-    from ktui.tui.actions.rights import DESCRIBE_CLUSTER, THE_SCREEN_SAYS_IT, Seen
+    from ktui.tui.actions.rights import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
 
     return (
-        Seen(
+        DataAccess(
             "ACLs",
             (DESCRIBE_CLUSTER,),
             "rules",
             ("acl list", "acl check"),
-            without=THE_SCREEN_SAYS_IT,
+            without=SCREEN_NAMES_PERMISSION,
         ),
     )
 
 
-KIND: Final = Kind(
+KIND: Final = ResourceType(
     "rule",
     (
         Screen("acls", "acls.view.AclsView", "", "list ACLs", ("rules",),
@@ -55,14 +55,14 @@ KIND: Final = Kind(
     ),
     (
         Command("add-rule", "a", "add", "add an ACL, a SCRAM user or a quota", HelpGroup.CHANGING, words=("add",),
-                operation="create-acls", opens="views.acls.changes.add_rule", is_local=True, where=Where("acls")),
+                operation="create-acls", opens="views.acls.changes.prompt_create_acls", is_local=True, where=CommandLocation("acls")),
         Command("make-rule", "", "create ACLs", "create ACLs for a principal", HelpGroup.CHANGING,
-                words=("create-acl", "grant"), operation="create-acls", opens="views.acls.changes.add_rule",
-                stands_for="add-rule", is_local=True, where=Where("acls"),
+                words=("create-acl", "grant"), operation="create-acls", opens="views.acls.changes.prompt_create_acls",
+                stands_for="add-rule", is_local=True, where=CommandLocation("acls"),
                 keywords="add acl, new acl, grant access, grant permission, allow, deny, authorize"),
         Command("delete-rule", "", "delete ACL", "delete the selected ACL", HelpGroup.CHANGING,
-                words=("delete-acl", "revoke"), operation="delete-acls", opens="views.acls.changes.delete_rule",
-                stands_for="delete", is_local=True, where=Where("acls", "Select an ACL"),
+                words=("delete-acl", "revoke"), operation="delete-acls", opens="views.acls.changes.prompt_delete_acl",
+                stands_for="delete", is_local=True, where=CommandLocation("acls", "Select an ACL"),
                 keywords="revoke access, revoke permission"),
     ),
     _read_access,

@@ -5,22 +5,22 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui.adapters.problems.model import Kind as ProblemKind
+from ktui.adapters.problems.model import ProblemKind
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup, Where
-from ktui.tui.actions.kind import Kind
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.command_kinds import Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.kind import ResourceType
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screen import Screen
-from ktui.tui.actions.selected import Selection, Shown, Thing
+from ktui.tui.actions.selected import Resource, Selection, SelectionSource
 from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.tui.actions.rights import Seen
+    from ktui.tui.actions.rights import DataAccess
 
 
 @frozen
-class BrokerHere(Thing):
+class SelectedBroker(Resource):
     """The broker under the cursor or shown on the current screen."""
 
     kind = "broker"
@@ -46,10 +46,10 @@ def _parse_broker_id(text: str) -> int:
     return int(text)
 
 
-def _safe_to_stop_location(view: Shown) -> Place:
+def _safe_to_stop_location(view: SelectionSource) -> Location:
     """Return the location of the safe-to-stop screen, for the selected broker if there is one."""
-    broker = view.current_selection().resource_as(BrokerHere)
-    return Place(ScreenName.MAY_STOP, None if broker is None else broker.id)
+    broker = view.current_selection().resource_as(SelectedBroker)
+    return Location(ScreenName.MAY_STOP, None if broker is None else broker.id)
 
 
 def _complete_broker_or_rack(snapshot: ClusterSnapshot, prefix: str) -> Iterator[str]:
@@ -61,23 +61,28 @@ def _complete_broker_or_rack(snapshot: ClusterSnapshot, prefix: str) -> Iterator
 
 BROKER: Final = Argument(
     "ID", "a broker ID, for example 1", read=_parse_broker_id,
-    about=lambda text: Selection(thing=BrokerHere(_parse_broker_id(text))), names=_complete_broker_id,
+    about=lambda text: Selection(thing=SelectedBroker(_parse_broker_id(text))), names=_complete_broker_id,
 )  # fmt: skip
 
 NODES: Final = Argument("[ID...|RACK]", names=_complete_broker_or_rack)
 
 
-def _read_access() -> tuple[Seen, ...]:
+def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view brokers, the quorum and broker configs."""
-    from ktui.tui.actions.rights import CONFIGS_OF_CLUSTER, DESCRIBE_CLUSTER, THE_SCREEN_SAYS_IT, Seen
+    from ktui.tui.actions.rights import (
+        CONFIGS_OF_CLUSTER,
+        DESCRIBE_CLUSTER,
+        SCREEN_NAMES_PERMISSION,
+        DataAccess,
+    )
 
     return (
-        Seen("brokers and their state", (), "brokers", ("status", "doctor"),
+        DataAccess("brokers and their state", (), "brokers", ("status", "doctor"),
              without="no permission is required"),
-        Seen("the controller and the quorum (KRaft)", (DESCRIBE_CLUSTER,), "controller",
+        DataAccess("the controller and the quorum (KRaft)", (DESCRIBE_CLUSTER,), "controller",
              ("status", "broker safe-to-stop"), without="shown as unknown, with the reason"),
-        Seen("broker configs", (CONFIGS_OF_CLUSTER,), "broker-settings", ("config get --broker",),
-             without=THE_SCREEN_SAYS_IT),
+        DataAccess("broker configs", (CONFIGS_OF_CLUSTER,), "broker-settings", ("config get --broker",),
+             without=SCREEN_NAMES_PERMISSION),
     )  # fmt: skip
 
 
@@ -89,9 +94,9 @@ _PROBLEMS: Final = (
 _QUORUM_PROBLEMS: Final = (
     ProblemKind.NO_CONTROLLER, ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemKind.CONTROLLER_MISSING,
 )  # fmt: skip
-_OPEN_BROKER: Final = Where("brokers", "Open a broker")
+_OPEN_BROKER: Final = CommandLocation("brokers", "Open a broker")
 
-KIND: Final = Kind(
+KIND: Final = ResourceType(
     "broker",
     (
         Screen("brokers", "brokers.view.BrokersView", "2", "list brokers, their state and disk usage",
@@ -102,7 +107,7 @@ KIND: Final = Kind(
                words=("controllers",), tab=("Quorum", "Quor"), problems=_QUORUM_PROBLEMS,
                keywords="active controller, kraft, raft, zookeeper, zk, ensemble, voters, observers, metadata quorum, "
                "metadata log, epoch, migration"),
-        Screen("broker", "partitions.view.BrokerView", "", "show the partitions on one broker", ("brokers", "topics"),
+        Screen("broker", "partitions.view.BrokerPartitionsView", "", "show the partitions on one broker", ("brokers", "topics"),
                argument=BROKER, under="brokers", keywords="describe broker, broker details"),
         Screen("may-stop", "may_stop.view.MayStopView", "B", "check whether a broker is safe to stop",
                ("brokers", "topics", "topic-settings", "controller"), title="safe to stop", short="safe to stop",
@@ -119,10 +124,10 @@ KIND: Final = Kind(
                 words=("out-of-sync",), is_local=True, where=_OPEN_BROKER,
                 keywords="lagging replicas, replica lag, follower lag"),
         Command("tell-me", "m", "notify", "ring when the next broker is safe to stop", HelpGroup.SHOWING,
-                words=("notify",), is_local=True, in_replay=False, where=Where("may-stop"), keywords="bell, beep"),
+                words=("notify",), is_local=True, in_replay=False, where=CommandLocation("may-stop"), keywords="bell, beep"),
         Command("unregister", "", "unregister broker", "unregister a removed broker (KRaft)", HelpGroup.CHANGING,
                 words=("unregister",), argument=BROKER, operation="unregister-broker", is_local=True,
-                where=Where("brokers", "Select a stopped broker"),
+                where=CommandLocation("brokers", "Select a stopped broker"),
                 keywords="decommission node, remove broker, deregister, retire broker"),
     ),
     _read_access,

@@ -4,25 +4,25 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from ktui.tui.actions.kind import Kind
+from ktui.tui.actions.kind import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.kinds.topics import TOPICS_FILTER
 
 if TYPE_CHECKING:
-    from ktui.tui.actions.rights import Seen
+    from ktui.tui.actions.rights import DataAccess
 
 
-def _read_access() -> tuple[Seen, ...]:
+def _read_access() -> tuple[DataAccess, ...]:
     """Return the permission required to follow the live metadata log."""
-    from ktui.tui.actions.rights import FOLLOW_LOG, Seen
+    from ktui.tui.actions.rights import FOLLOW_LOG, DataAccess
 
     return (
-        Seen("the live metadata log (`--live-log`)", (FOLLOW_LOG,), "live-log",
+        DataAccess("the live metadata log (`--live-log`)", (FOLLOW_LOG,), "live-log",
              without="the controllers deny access, and ktui polls the brokers instead"),
     )  # fmt: skip
 
 
-KIND: Final = Kind(
+KIND: Final = ResourceType(
     "cluster",
     (
         Screen("overview", "overview.view.OverviewView", "1", "show cluster health and throughput",

@@ -6,25 +6,25 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui.adapters.problems.model import Kind as ProblemKind
+from ktui.adapters.problems.model import ProblemKind
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import FILTER, Argument, Command, HelpGroup, Where
-from ktui.tui.actions.kind import Kind
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.command_kinds import FILTER, Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.kind import ResourceType
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screen import Screen
-from ktui.tui.actions.selected import Shown, Thing
-from ktui.tui.kinds.groups import GroupHere
+from ktui.tui.actions.selected import Resource, SelectionSource
+from ktui.tui.kinds.groups import SelectedGroup
 from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.picture import ClusterPicture
-    from ktui.tui.actions.rights import Seen
+    from ktui.adapters.live.picture import ClusterState
+    from ktui.tui.actions.rights import DataAccess
 
 CONNECTOR: Final = Argument("CONNECTOR", "a connector name")
 
 
 @frozen
-class ConnectorHere(Thing):
+class SelectedConnector(Resource):
     """The connector under the cursor or shown on the current screen."""
 
     kind = "connector"
@@ -38,7 +38,7 @@ class ConnectorHere(Thing):
         return {"connector": self.name}
 
 
-def connected(view: Shown) -> Place | None:
+def related_location(view: SelectionSource) -> Location | None:
     """Return the location of the selected connector's group, or of the connectors for the selected group or topic.
 
     Return None if there is no related resource.
@@ -48,7 +48,7 @@ def connected(view: Shown) -> Place | None:
         view.current_topic(),
         view.cluster_state.connectors.by_name,
     )
-    if (connector := chosen.resource_as(ConnectorHere)) is not None:
+    if (connector := chosen.resource_as(SelectedConnector)) is not None:
         identity = connector.name, connector.connect
         found = next(
             (
@@ -58,8 +58,8 @@ def connected(view: Shown) -> Place | None:
             ),
             None,
         )
-        return None if found is None or found.group is None else Place(ScreenName.GROUP, found.group)
-    if (group := chosen.resource_as(GroupHere)) is not None:
+        return None if found is None or found.group is None else Location(ScreenName.GROUP, found.group)
+    if (group := chosen.resource_as(SelectedGroup)) is not None:
         names = [candidate.key for candidate in connectors.values() if candidate.group == group.name]
     else:
         names = (
@@ -68,27 +68,27 @@ def connected(view: Shown) -> Place | None:
             else [candidate.key for candidate in connectors.values() if candidate.uses_topic(topic)]
         )
     if len(names) > 1:
-        return Place(ScreenName.CONNECTORS, topic)
-    return Place(ScreenName.CONNECTOR, names[0]) if names else None
+        return Location(ScreenName.CONNECTORS, topic)
+    return Location(ScreenName.CONNECTOR, names[0]) if names else None
 
 
-def _find_connector(key: str, picture: ClusterPicture) -> ConnectorHere | None:
+def _find_connector(key: str, picture: ClusterState) -> SelectedConnector | None:
     """Return the connector with this key as a selectable resource, or None if it is unknown."""
     found = picture.connectors.by_name.get(key)
-    return None if found is None else ConnectorHere(found.name, found.connect)
+    return None if found is None else SelectedConnector(found.name, found.connect)
 
 
-def _is_connect_configured(picture: ClusterPicture) -> bool:
+def _is_connect_configured(picture: ClusterState) -> bool:
     """Return whether a Connect worker address was configured for this cluster state."""
     return picture.connectors.is_configured
 
 
-def _read_access() -> tuple[Seen, ...]:
+def _read_access() -> tuple[DataAccess, ...]:
     """Return the access requirements for viewing connectors."""
-    from ktui.tui.actions.rights import Seen
+    from ktui.tui.actions.rights import DataAccess
 
     return (
-        Seen("Kafka Connect connectors", (), "connectors",
+        DataAccess("Kafka Connect connectors", (), "connectors",
              ("connector list", "connector describe", "connector offsets", "connector validate"),
              without="no Kafka permission is required, but the Connect worker may require credentials. Without Read "
              "on the status topic, the time of the last state change is unknown. Without Describe on the workers' "
@@ -96,11 +96,11 @@ def _read_access() -> tuple[Seen, ...]:
     )  # fmt: skip
 
 
-_SELECT: Final = Where("connectors", "Select a connector")
+_SELECT: Final = CommandLocation("connectors", "Select a connector")
 
 
 def _connector_command(
-    name: str, help_text: str, *, stands_for: str = "", keywords: str = "", where: Where = _SELECT
+    name: str, help_text: str, *, stands_for: str = "", keywords: str = "", where: CommandLocation = _SELECT
 ) -> Command:
     """Create a change command for the selected connector. The operation and dialog function are derived from `name`."""
     return Command(name, "", name.replace("-", " "), help_text, HelpGroup.CHANGING, words=(name,), operation=name,
@@ -108,7 +108,7 @@ def _connector_command(
                    where=where, keywords=keywords)  # fmt: skip
 
 
-KIND: Final = Kind(
+KIND: Final = ResourceType(
     "connector",
     (
         Screen("connectors", "connectors.view.ConnectorListView", "0", "list connectors and failed tasks",
@@ -122,7 +122,7 @@ KIND: Final = Kind(
     ),
     (
         Command("connected", "C", "connector", "go to the related connector or group", HelpGroup.MOVING,
-                words=("related",), leads=connected, where=Where("connectors", "Select a sink connector")),
+                words=("related",), leads=related_location, where=CommandLocation("connectors", "Select a sink connector")),
         replace(_connector_command("restart-connector", "restart a failed connector or its tasks"),
                 keys="A", words=("restart-connector", "restart"), helps=True, skips_plan=True),
         replace(_connector_command("pause-connector", "pause the selected connector"), skips_plan=True),
@@ -130,7 +130,7 @@ KIND: Final = Kind(
         _connector_command("stop-connector", "stop the connector and shut down its tasks"),
         _connector_command("edit-connector", "edit the connector's config", stands_for="edit-config",
                            keywords="connector config, reconfigure connector"),
-        _connector_command("create-connector", "create a connector", where=Where("connectors"),
+        _connector_command("create-connector", "create a connector", where=CommandLocation("connectors"),
                            keywords="deploy connector"),
         _connector_command("delete-connector", "delete the selected connector", stands_for="delete"),
     ),

@@ -6,21 +6,21 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup, Where
-from ktui.tui.actions.kind import Kind
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.command_kinds import Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.kind import ResourceType
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screen import Screen
-from ktui.tui.actions.selected import Shown, Thing
-from ktui.tui.kinds.topics import names_from
+from ktui.tui.actions.selected import Resource, SelectionSource
+from ktui.tui.kinds.topics import complete_topic_name
 
 if TYPE_CHECKING:
-    from ktui.tui.actions.rights import Seen
+    from ktui.tui.actions.rights import DataAccess
 
 SCREEN: Final = "dlq"
 
 
 @frozen
-class LettersHere(Thing):
+class SelectedDeadLetters(Resource):
     """The dead-letter records of the cause under the cursor, or a single one of those records."""
 
     kind = "dead letter"
@@ -37,38 +37,42 @@ class LettersHere(Thing):
         return {"topic": self.topic, "causes": (self.cause,), "only": self.only}
 
 
-def _dead_letters_location(view: Shown) -> Place:
+def _dead_letters_location(view: SelectionSource) -> Location:
     """Return the dead-letter screen for the selected topic if it may hold dead letters, or else the topic picker."""
-    from ktui.adapters.dead_letters.names import is_worth_a_look
+    from ktui.adapters.dead_letters.names import may_be_dead_letter_topic
 
     topic = view.current_topic()
     connectors = view.cluster_state.connectors.connectors or ()
     may_hold = topic is not None and (
-        is_worth_a_look(topic) or any(connector.dead_letters == topic for connector in connectors)
+        may_be_dead_letter_topic(topic) or any(connector.dead_letters == topic for connector in connectors)
     )
-    return Place(SCREEN, topic if may_hold else None)
+    return Location(SCREEN, topic if may_hold else None)
 
 
-def _read_access() -> tuple[Seen, ...]:
+def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view dead-letter records."""
-    from ktui.tui.actions.rights import READ_TOPIC, THE_SCREEN_SAYS_IT, Seen
+    from ktui.tui.actions.rights import READ_TOPIC, SCREEN_NAMES_PERMISSION, DataAccess
 
-    return (Seen("dead letters", (READ_TOPIC,), "dead-letters", ("dlq causes",), without=THE_SCREEN_SAYS_IT),)
+    return (
+        DataAccess(
+            "dead letters", (READ_TOPIC,), "dead-letters", ("dlq causes",), without=SCREEN_NAMES_PERMISSION
+        ),
+    )
 
 
-KIND: Final = Kind(
+KIND: Final = ResourceType(
     "dead letter",
     (
         Screen(SCREEN, "dead_letters.view.DeadLettersView", "Q", "group dead-letter records by cause",
                ("dead-letters",), title="dead letters", short="causes", words=("dead-letters",),
-               argument=Argument("[TOPIC]", names=names_from), in_replay=False,
+               argument=Argument("[TOPIC]", names=complete_topic_name), in_replay=False,
                choice="dead_letters.choice.DeadLetterTopics", under="topics", leads=_dead_letters_location,
                keywords="dlt, dead-letter queue, dead-letter topic, failed records, error topic"),
     ),
     (
         Command("send-back", "K", "send back", "send dead letters back to the source topic", HelpGroup.CHANGING,
                 words=("send-back",), operation="send-back", opens="views.dead_letters.changes.send_back",
-                is_local=True, where=Where(SCREEN, "Open a dead-letter topic and select a cause"),
+                is_local=True, where=CommandLocation(SCREEN, "Open a dead-letter topic and select a cause"),
                 keywords="redrive, requeue, replay dlq, retry dlq, reprocess dead letters"),
     ),
     _read_access,

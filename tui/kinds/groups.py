@@ -6,22 +6,22 @@ from collections.abc import Mapping
 from dataclasses import field
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui.adapters.problems.model import Kind as ProblemKind
+from ktui.adapters.problems.model import ProblemKind
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import FILTER, Argument, Command, HelpGroup, Where
-from ktui.tui.actions.kind import Kind
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.command_kinds import FILTER, Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.kind import ResourceType
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screen import Screen
-from ktui.tui.actions.selected import Selection, Shown, Thing
+from ktui.tui.actions.selected import Resource, Selection, SelectionSource
 from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.picture import ClusterPicture
-    from ktui.tui.actions.rights import Seen
+    from ktui.adapters.live.picture import ClusterState
+    from ktui.tui.actions.rights import DataAccess
 
 
 @frozen
-class GroupHere(Thing):
+class SelectedGroup(Resource):
     """The group under the cursor or shown on the current screen."""
 
     kind = "group"
@@ -40,56 +40,56 @@ class GroupHere(Thing):
         return f"{self.name}, at {self.record}" if self.record else self.name
 
 
-GROUP: Final = Argument("GROUP", "a group name", about=lambda name: Selection(thing=GroupHere(name)))
+GROUP: Final = Argument("GROUP", "a group name", about=lambda name: Selection(thing=SelectedGroup(name)))
 
 
-def _diagnosis_location(view: Shown) -> Place | None:
+def _diagnosis_location(view: SelectionSource) -> Location | None:
     """Return the location of the lag diagnosis for the selected group, or else the view's own target."""
-    group = view.current_selection().resource_as(GroupHere)
-    return view.location_for_command("why-here") if group is None else Place(ScreenName.WHY, group.name)
+    group = view.current_selection().resource_as(SelectedGroup)
+    return view.location_for_command("why-here") if group is None else Location(ScreenName.WHY, group.name)
 
 
-def _group_resource(name: str, picture: ClusterPicture) -> GroupHere:
+def _group_resource(name: str, picture: ClusterState) -> SelectedGroup:
     """Return the named group as a selectable resource, without checking that it exists."""
     del picture
-    return GroupHere(name)
+    return SelectedGroup(name)
 
 
-def _has_group_data(picture: ClusterPicture) -> bool:
+def _has_group_data(picture: ClusterState) -> bool:
     """Return whether the cluster state contains consumer group data."""
     return picture.groups.revision > 0
 
 
-def _read_access() -> tuple[Seen, ...]:
+def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view groups, their lag, its causes and their history."""
     from ktui.tui.actions.rights import (
         DESCRIBE_CLUSTER,
         DESCRIBE_GROUP,
         DESCRIBE_TOPIC,
         READ_TOPIC,
-        THE_SCREEN_SAYS_IT,
-        Seen,
+        SCREEN_NAMES_PERMISSION,
+        DataAccess,
     )
 
     return (
-        Seen("consumer groups", (DESCRIBE_GROUP,), "groups", ("group list",),
+        DataAccess("consumer groups", (DESCRIBE_GROUP,), "groups", ("group list",),
              without="the group is missing from the list", instead=DESCRIBE_CLUSTER),
-        Seen("a group's members and lag", (DESCRIBE_GROUP, DESCRIBE_TOPIC), "lag", ("group describe",),
-             without=f"{THE_SCREEN_SAYS_IT}. Without Read on Topic, time lag is `?` until ktui has observed the "
+        DataAccess("a group's members and lag", (DESCRIBE_GROUP, DESCRIBE_TOPIC), "lag", ("group describe",),
+             without=f"{SCREEN_NAMES_PERMISSION}. Without Read on Topic, time lag is `?` until ktui has observed the "
              "partition for long enough"),
-        Seen("the causes of consumer lag", (DESCRIBE_GROUP, READ_TOPIC), "causes", ("group why",),
+        DataAccess("the causes of consumer lag", (DESCRIBE_GROUP, READ_TOPIC), "causes", ("group why",),
              without="the diagnosis lists what is unknown. Without Read on `__consumer_offsets`, it takes longer"),
-        Seen("group history, from `__consumer_offsets`", (READ_TOPIC,), "past", ("group history",),
-             without=THE_SCREEN_SAYS_IT),
+        DataAccess("group history, from `__consumer_offsets`", (READ_TOPIC,), "past", ("group history",),
+             without=SCREEN_NAMES_PERMISSION),
     )  # fmt: skip
 
 
 _PROBLEMS: Final = (
     ProblemKind.GROUP_LOSING_RECORDS, ProblemKind.GROUP_STUCK, ProblemKind.GROUP_BEHIND, ProblemKind.OPEN_TRANSACTION,
 )  # fmt: skip
-_SELECT: Final = Where("groups", "Select a consumer group")
+_SELECT: Final = CommandLocation("groups", "Select a consumer group")
 
-KIND: Final = Kind(
+KIND: Final = ResourceType(
     "group",
     (
         Screen("groups", "groups.view.GroupListView", "6", "list consumer groups and their lag", ("groups",),
@@ -114,7 +114,7 @@ KIND: Final = Kind(
                 keywords="stuck, stuck consumer, slow consumer, stalled, poison pill, hot partition, root cause"),
         Command("reset-offsets", "R", "reset offsets", "reset the group's offsets", HelpGroup.CHANGING,
                 words=("reset-offsets", "reset"), argument=GROUP, operation="reset-offsets",
-                opens="views.groups.changes.reset", is_local=True, where=_SELECT,
+                opens="views.groups.changes.prompt_reset_offsets", is_local=True, where=_SELECT,
                 keywords="set offsets, reset consumer group, rewind, skip record, shift offsets, fast forward, "
                 "reprocess, reconsume, to earliest, to latest, to datetime, import offsets"),
         Command("delete-group", "", "delete group", "delete the group and its offsets", HelpGroup.CHANGING,
@@ -122,7 +122,7 @@ KIND: Final = Kind(
                 is_local=True, where=_SELECT, keywords="delete consumer group"),
         Command("delete-offsets", "D", "delete offsets", "delete the group's offsets for one topic", HelpGroup.CHANGING,
                 words=("delete-offsets",), operation="delete-group-offsets", is_local=True, needs_selection=True,
-                where=Where("groups", "Open a consumer group and select a topic"), keywords="unsubscribe"),
+                where=CommandLocation("groups", "Open a consumer group and select a topic"), keywords="unsubscribe"),
     ),
     _read_access,
     page=ScreenName.GROUP,

@@ -4,23 +4,23 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.problems.model import Kind as ProblemKind
-from ktui.tui.actions.command_kinds import Command, HelpGroup, Where
-from ktui.tui.actions.kind import Kind
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.actions.command_kinds import Command, CommandLocation, HelpGroup
+from ktui.tui.actions.kind import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.kinds.topics import TOPICS_FILTER
 
 if TYPE_CHECKING:
-    from ktui.tui.actions.rights import Seen
+    from ktui.tui.actions.rights import DataAccess
 
 
-def _read_access() -> tuple[Seen, ...]:
+def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view partition reassignments."""
-    from ktui.tui.actions.rights import DESCRIBE_CLUSTER, THE_SCREEN_SAYS_IT, Seen
+    from ktui.tui.actions.rights import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
 
     return (
-        Seen("partition reassignments", (DESCRIBE_CLUSTER,), "moves", ("partition reassignments",),
-             without=THE_SCREEN_SAYS_IT),
+        DataAccess("partition reassignments", (DESCRIBE_CLUSTER,), "moves", ("partition reassignments",),
+             without=SCREEN_NAMES_PERMISSION),
     )  # fmt: skip
 
 
@@ -28,15 +28,15 @@ _PROBLEMS: Final = (
     ProblemKind.PARTITIONS_OFFLINE, ProblemKind.UNDER_MIN_ISR, ProblemKind.UNDER_REPLICATED, ProblemKind.MOVE_STUCK,
     ProblemKind.THROTTLE_LEFT,
 )  # fmt: skip
-_SELECT: Final = Where("partitions", "Select or mark partitions")
+_SELECT: Final = CommandLocation("partitions", "Select or mark partitions")
 
-KIND: Final = Kind(
+KIND: Final = ResourceType(
     "partition",
     (
         Screen("partitions", "partitions.view.PartitionsView", "4", "list partitions with their leader and ISR",
                ("topics",), argument=TOPICS_FILTER, tab=("Partitions", "Part"), problems=_PROBLEMS,
                keywords="isr, in-sync replicas, replicas, leaders, followers, replica assignment, elr, shards"),
-        Screen("moves", "reassignments.view.MovesView", "", "show the progress of reassignments", ("moves",),
+        Screen("moves", "reassignments.view.ReassignmentsView", "", "show the progress of reassignments", ("moves",),
                title="reassignments", word="reassignments", in_replay=False, under="partitions",
                keywords="reassignment status, reassignment progress, throttle, replication throttle"),
     ),
@@ -54,9 +54,9 @@ KIND: Final = Kind(
                 "decommission broker, migrate partitions"),
         Command("cancel-move", "X", "cancel", "cancel the selected reassignments", HelpGroup.CHANGING,
                 words=("cancel-reassignment",), operation="cancel-reassignment", is_local=True, needs_selection=True,
-                where=Where("moves", "Select a reassignment"), keywords="abort reassignment, stop reassignment"),
+                where=CommandLocation("moves", "Select a reassignment"), keywords="abort reassignment, stop reassignment"),
         Command("clear-throttle", "T", "clear throttle", "remove a leftover replication throttle", HelpGroup.CHANGING,
-                words=("clear-throttle",), operation="clear-throttle", is_local=True, where=Where("moves"),
+                words=("clear-throttle",), operation="clear-throttle", is_local=True, where=CommandLocation("moves"),
                 keywords="unthrottle"),
     ),
     _read_access,

@@ -7,19 +7,19 @@ from typing import TYPE_CHECKING, Any, Final
 
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import FILTER, Command, HelpGroup, Where
-from ktui.tui.actions.kind import Kind
+from ktui.tui.actions.command_kinds import FILTER, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.kind import ResourceType
 from ktui.tui.actions.screen import Screen
-from ktui.tui.actions.selected import Thing
+from ktui.tui.actions.selected import Resource
 
 if TYPE_CHECKING:
     from ktui.adapters.acls.model import Quota
-    from ktui.tui.actions.rights import Seen
+    from ktui.tui.actions.rights import DataAccess
 
 
 @method_aliases(knows="is_editable")
 @frozen
-class QuotaHere(Thing):
+class SelectedQuota(Resource):
     """The quota under the cursor."""
 
     kind = "quota"
@@ -50,21 +50,27 @@ class QuotaHere(Thing):
     def offered(self) -> Mapping[str, str]:
         """Return the current quota values as the initial text of the form's inputs."""
         from ktui.adapters.acls.quota_limits import BY_KEY
-        from ktui.adapters.changes.quotas.quota_fields import typed_text
+        from ktui.adapters.changes.quotas.quota_fields import format_quota_input
 
-        return {key: typed_text(key, value) for key, value in self.quota.limits.items() if key in BY_KEY}
+        return {
+            key: format_quota_input(key, value) for key, value in self.quota.limits.items() if key in BY_KEY
+        }
 
 
-def _read_access() -> tuple[Seen, ...]:
+def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view quotas."""
-    from ktui.tui.actions.rights import CONFIGS_OF_CLUSTER, THE_SCREEN_SAYS_IT, Seen
+    from ktui.tui.actions.rights import CONFIGS_OF_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
 
-    return (Seen("quotas", (CONFIGS_OF_CLUSTER,), "quotas", ("quota list",), without=THE_SCREEN_SAYS_IT),)
+    return (
+        DataAccess(
+            "quotas", (CONFIGS_OF_CLUSTER,), "quotas", ("quota list",), without=SCREEN_NAMES_PERMISSION
+        ),
+    )
 
 
-_SELECT: Final = Where("quotas", "Select a quota")
+_SELECT: Final = CommandLocation("quotas", "Select a quota")
 
-KIND: Final = Kind(
+KIND: Final = ResourceType(
     "quota",
     (
         Screen("quotas", "quotas.view.QuotasView", "", "list user, client and IP quotas", ("quotas",),
@@ -75,7 +81,7 @@ KIND: Final = Kind(
     (
         Command("add-quota", "", "add quota", "add a quota for a user, client or IP", HelpGroup.CHANGING,
                 words=("add-quota",), operation="set-quota", stands_for="add-rule", makes_new=True, is_local=True,
-                where=Where("quotas"), keywords="set quota, throttle client, throttle producer, rate limit client"),
+                where=CommandLocation("quotas"), keywords="set quota, throttle client, throttle producer, rate limit client"),
         Command("edit-quota", "", "edit quota", "edit the selected quota", HelpGroup.CHANGING, words=("edit-quota",),
                 operation="set-quota", stands_for="edit-config", is_local=True, needs_selection=True, where=_SELECT),
         Command("delete-quota", "", "delete quota", "delete all limits of the selected quota", HelpGroup.CHANGING,

@@ -7,21 +7,21 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup, Where
-from ktui.tui.actions.kind import Kind
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.command_kinds import Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.kind import ResourceType
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screen import Screen
-from ktui.tui.actions.selected import Shown, Thing
-from ktui.tui.kinds.topics import names_from
+from ktui.tui.actions.selected import Resource, SelectionSource
+from ktui.tui.kinds.topics import complete_topic_name
 from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
     from ktui.adapters.records.record import Record
-    from ktui.tui.actions.rights import Seen
+    from ktui.tui.actions.rights import DataAccess
 
 
 @frozen
-class RecordHere(Thing):
+class SelectedRecord(Resource):
     """The record that is under the cursor or open."""
 
     kind = "record"
@@ -43,10 +43,10 @@ def tail_filter(text: str) -> str:
     return f"key={bare}" if is_plain and bare != "tombstone" else bare
 
 
-def _parse_tail_location(text: str) -> Place:
+def _parse_tail_location(text: str) -> Location:
     """Parse `TOPIC [KEY or filter]` into the location of the Records screen."""
     topic, _, rest = text.partition(" ")
-    return Place(ScreenName.TAIL, topic, tail_filter(rest) or None)
+    return Location(ScreenName.TAIL, topic, tail_filter(rest) or None)
 
 
 def _complete_start_position(_: object, typed: str) -> tuple[str, ...]:
@@ -54,26 +54,26 @@ def _complete_start_position(_: object, typed: str) -> tuple[str, ...]:
     return tuple(start for start in ("earliest", "-1000", "-1h", "latest") if start.startswith(typed))
 
 
-def _selected_tail_location(view: Shown) -> Place:
+def _selected_tail_location(view: SelectionSource) -> Location:
     """Return the location of the Records screen for the view's own target, or else for the selected topic."""
-    return view.location_for_command("tail-here") or Place(ScreenName.TAIL, view.current_topic())
+    return view.location_for_command("tail-here") or Location(ScreenName.TAIL, view.current_topic())
 
 
-def _read_access() -> tuple[Seen, ...]:
+def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to read records."""
-    from ktui.tui.actions.rights import READ_TOPIC, THE_SCREEN_SAYS_IT, Seen
+    from ktui.tui.actions.rights import READ_TOPIC, SCREEN_NAMES_PERMISSION, DataAccess
 
-    return (Seen("records", (READ_TOPIC,), "records", ("tail",), without=THE_SCREEN_SAYS_IT),)
+    return (DataAccess("records", (READ_TOPIC,), "records", ("tail",), without=SCREEN_NAMES_PERMISSION),)
 
 
-_OPEN: Final = Where("tail", "Open a topic")
-_SELECT: Final = Where("tail", "Open a topic and select a record")
+_OPEN: Final = CommandLocation("tail", "Open a topic")
+_SELECT: Final = CommandLocation("tail", "Open a topic and select a record")
 
-KIND: Final = Kind(
+KIND: Final = ResourceType(
     "record",
     (
         Screen("tail", "tail.view.TailView", "8", "read and search the records of a topic", ("records",),
-               title="records", words=("records",), argument=Argument("[TOPIC [KEY]]", names=names_from),
+               title="records", words=("records",), argument=Argument("[TOPIC [KEY]]", names=complete_topic_name),
                in_replay=False, choice="topics.choice.TopicChoice",
                tab=("Records", "Rec"), short="records", named=_parse_tail_location, begins_anew=True,
                keywords="messages, consume, console consumer, read, browse, peek, search records, find key, grep, "
@@ -82,12 +82,12 @@ KIND: Final = Kind(
     (
         Command("tail-here", "t", "tail", "show the records of the selected topic", HelpGroup.MOVING,
                 words=("show-records",), leads=_selected_tail_location, needs_topic=True, in_replay=False,
-                where=Where("topics", "Select a topic")),
+                where=CommandLocation("topics", "Select a topic")),
         Command("follow", "f", "follow", "start or stop following new records", HelpGroup.SHOWING,
                 words=("follow",), is_local=True, where=_OPEN, keywords="autoscroll, live tail"),
         Command("all-partitions", "w", "all partitions", "search all partitions, or only the key's own",
                 HelpGroup.SHOWING, words=("all-partitions",), is_local=True,
-                where=Where("tail", "Open a topic and filter by key=KEY")),
+                where=CommandLocation("tail", "Open a topic and filter by key=KEY")),
         Command("from", "b", "start position", "read from earliest, latest, -100, +OFFSET, -5m or a time",
                 HelpGroup.SHOWING, words=("from",), argument=Argument("WHERE", names=_complete_start_position),
                 is_local=True, where=_OPEN,

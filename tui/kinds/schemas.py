@@ -6,20 +6,20 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import Command, HelpGroup, Where
-from ktui.tui.actions.kind import Kind
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.command_kinds import Command, CommandLocation, HelpGroup
+from ktui.tui.actions.kind import ResourceType
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screen import Screen
-from ktui.tui.actions.selected import Shown, Thing
+from ktui.tui.actions.selected import Resource, SelectionSource
 from ktui.tui.kinds.topics import TOPICS_FILTER
 from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
-    from ktui.tui.actions.rights import Seen
+    from ktui.tui.actions.rights import DataAccess
 
 
 @frozen
-class SubjectHere(Thing):
+class SelectedSubject(Resource):
     """The Schema Registry subject under the cursor."""
 
     kind = "schema"
@@ -31,30 +31,30 @@ class SubjectHere(Thing):
         return {"subject": self.name}
 
 
-def _selected_schema_location(view: Shown) -> Place | None:
+def _selected_schema_location(view: SelectionSource) -> Location | None:
     """Return the location of the selected record's schema, or else of the topic's schemas, or None if neither
     is selected.
     """
     topic = view.current_topic()
     return view.location_for_command("schema-here") or (
-        None if topic is None else Place(ScreenName.SCHEMAS, topic)
+        None if topic is None else Location(ScreenName.SCHEMAS, topic)
     )
 
 
-def _read_access() -> tuple[Seen, ...]:
+def _read_access() -> tuple[DataAccess, ...]:
     """Return the access requirements for viewing schemas."""
-    from ktui.tui.actions.rights import Seen
+    from ktui.tui.actions.rights import DataAccess
 
     return (
-        Seen("schemas", (), "schemas",
+        DataAccess("schemas", (), "schemas",
              ("schema list", "schema show", "schema diff", "schema check", "schema compatibility"),
              without="no Kafka permission is required. Schema Registry has its own credentials"),
     )  # fmt: skip
 
 
-_SELECT: Final = Where("schemas", "Select a subject")
+_SELECT: Final = CommandLocation("schemas", "Select a subject")
 
-KIND: Final = Kind(
+KIND: Final = ResourceType(
     "schema",
     (
         Screen("schemas", "schemas.view.SchemasView", "", "list Schema Registry subjects and versions", ("schemas",),
@@ -64,7 +64,7 @@ KIND: Final = Kind(
     (
         Command("schema-here", "v", "schema", "show the schema of the record or topic", HelpGroup.MOVING,
                 words=("show-schema",), leads=_selected_schema_location, is_local=True, in_replay=False,
-                where=Where("tail", "Select a record that has a schema")),
+                where=CommandLocation("tail", "Select a record that has a schema")),
         Command("set-compatibility", "", "set compatibility", "set the subject's compatibility level",
                 HelpGroup.CHANGING, words=("compatibility",), operation="set-compatibility",
                 opens="views.schemas.changes.set_compatibility", stands_for="edit-config", is_local=True,

@@ -5,24 +5,24 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup, Where
-from ktui.tui.actions.kind import Kind
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.command_kinds import Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.kind import ResourceType
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screen import Screen
-from ktui.tui.actions.selected import Selection, Shown
+from ktui.tui.actions.selected import Selection, SelectionSource
 from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.tui.actions.rights import Seen
+    from ktui.tui.actions.rights import DataAccess
 
 
-def names_from(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
+def complete_topic_name(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
     """Yield the printable topic names that start with the prefix `start`, in sorted order."""
-    from ktui.tui.lists.name_order import names_before
+    from ktui.tui.lists.name_order import count_names_before
 
     topics = snapshot.topics
-    for index in range(names_before(topics, start), len(topics)):
+    for index in range(count_names_before(topics, start), len(topics)):
         name = topics.topic_at(index).name
         if not name.startswith(start):
             return
@@ -40,10 +40,10 @@ def _command_for_topic(snapshot: ClusterSnapshot, word: str, rest: str) -> str |
     return ScreenName.TAIL if rest else ScreenName.TOPIC
 
 
-def last_names_from(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
+def complete_last_topic_name(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
     """Complete the last of several space-separated topic names, and return the full text for each match."""
     before, space, last = start.rpartition(" ")
-    return (f"{before}{space}{name}" for name in names_from(snapshot, last))
+    return (f"{before}{space}{name}" for name in complete_topic_name(snapshot, last))
 
 
 def _topic_selection(name: str) -> Selection:
@@ -51,67 +51,73 @@ def _topic_selection(name: str) -> Selection:
     return Selection(topics=(name,))
 
 
-def topic_page(name: str) -> Place:
+def topic_location(name: str) -> Location:
     """Return the location of a topic's detail screen."""
-    return Place(ScreenName.TOPIC, name)
+    return Location(ScreenName.TOPIC, name)
 
 
-def _chart_location(view: Shown) -> Place:
+def _chart_location(view: SelectionSource) -> Location:
     """Return the location of the chart for the marked rows, or else the selected broker or topic, or else the
     cluster.
     """
-    from ktui.tui.text.chart_data import subject_of
+    from ktui.tui.text.chart_data import make_chart_subject
 
     chosen = view.current_selection()
     if chosen.is_marked:
-        return Place(ScreenName.CHART, subject_of(chosen.topics, chosen.partitions))
-    return view.location_for_command("chart") or Place(
+        return Location(ScreenName.CHART, make_chart_subject(chosen.topics, chosen.partitions))
+    return view.location_for_command("chart") or Location(
         ScreenName.CHART, chosen.values.get("broker", view.current_topic())
     )
 
 
-def _charted_topics(location: Place) -> tuple[str, ...]:
+def _charted_topics(location: Location) -> tuple[str, ...]:
     """Return the names of the topics that the chart at this location shows."""
-    from ktui.tui.text.chart_data import names_of
+    from ktui.tui.text.chart_data import subject_topics
 
-    return names_of(location.subject)
+    return subject_topics(location.subject)
 
 
 def _sort_command(name: str, help_text: str, *, keywords: str, word: str = "") -> Command:
     """Create a command that opens the topic list in the named order."""
-    location = Place(ScreenName.TOPICS, aspect=name)
+    location = Location(ScreenName.TOPICS, aspect=name)
     words = (word, name) if word else (name,)
     return Command(name, "", words[0], help_text, HelpGroup.SCREENS, words=words, keywords=keywords,
                    leads=lambda _: location, starts_over=True)  # fmt: skip
 
 
-TOPIC: Final = Argument("TOPIC", "a topic name", about=_topic_selection, names=names_from)
+TOPIC: Final = Argument("TOPIC", "a topic name", about=_topic_selection, names=complete_topic_name)
 NEW_TOPIC: Final = Argument("[name]", about=_topic_selection)
-TOPICS: Final = Argument("[TOPIC...]", names=last_names_from)
-TOPICS_FILTER: Final = Argument("[filter]", names=names_from)
+TOPICS: Final = Argument("[TOPIC...]", names=complete_last_topic_name)
+TOPICS_FILTER: Final = Argument("[filter]", names=complete_topic_name)
 
 
-def _read_access() -> tuple[Seen, ...]:
+def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view topics, their configs, disk usage and producers."""
-    from ktui.tui.actions.rights import CONFIGS_OF_TOPIC, DESCRIBE_CLUSTER, DESCRIBE_TOPIC, READ_TOPIC, Seen
+    from ktui.tui.actions.rights import (
+        CONFIGS_OF_TOPIC,
+        DESCRIBE_CLUSTER,
+        DESCRIBE_TOPIC,
+        READ_TOPIC,
+        DataAccess,
+    )
 
     return (
-        Seen("topics, leaders, in-sync replicas, throughput", (DESCRIBE_TOPIC,), "topics",
+        DataAccess("topics, leaders, in-sync replicas, throughput", (DESCRIBE_TOPIC,), "topics",
              ("status", "events", "topic list", "topic describe", "record", "watch", "broker safe-to-stop"),
              without="the topic is not listed. With Describe on Cluster, hidden topics are counted"),
-        Seen("topic configs", (CONFIGS_OF_TOPIC, DESCRIBE_TOPIC), "topic-settings",
+        DataAccess("topic configs", (CONFIGS_OF_TOPIC, DESCRIBE_TOPIC), "topic-settings",
              ("config get", "topic describe", "broker safe-to-stop"),
              without="shown as `?` or `denied`, and partitions are not checked against min ISR"),
-        Seen("disk usage, failed log directories", (DESCRIBE_CLUSTER,), "sizes", ("topic list",),
+        DataAccess("disk usage, failed log directories", (DESCRIBE_CLUSTER,), "sizes", ("topic list",),
              without="the column shows `denied`"),
-        Seen("a topic's producers", (READ_TOPIC,), "producers", ("topic producers",),
+        DataAccess("a topic's producers", (READ_TOPIC,), "producers", ("topic producers",),
              without="the tab names the missing permission. Transactional IDs need Describe on TransactionalId"),
     )  # fmt: skip
 
 
-_SELECT: Final = Where("topics", "Select a topic")
+_SELECT: Final = CommandLocation("topics", "Select a topic")
 
-KIND: Final = Kind(
+KIND: Final = ResourceType(
     "topic",
     (
         Screen("topics", "topics.view.TopicsView", "3", "list topics with size, throughput and health",
@@ -137,12 +143,12 @@ KIND: Final = Kind(
                 keywords="config, configuration, settings, properties, overrides, topic config, broker config, "
                 "retention"),
         Command("internal", "i", "internal", "show or hide internal topics", HelpGroup.SHOWING,
-                words=("internal",), is_local=True, where=Where("topics"),
+                words=("internal",), is_local=True, where=CommandLocation("topics"),
                 keywords="system topics, hidden topics, __consumer_offsets"),
         Command("shorter", "left_square_bracket", "zoom in", "show a shorter time range", HelpGroup.SHOWING,
-                shown="[", words=("zoom-in",), is_local=True, where=Where("chart")),
+                shown="[", words=("zoom-in",), is_local=True, where=CommandLocation("chart")),
         Command("longer", "right_square_bracket", "zoom out", "show a longer time range", HelpGroup.SHOWING,
-                shown="]", words=("zoom-out",), is_local=True, where=Where("chart")),
+                shown="]", words=("zoom-out",), is_local=True, where=CommandLocation("chart")),
         Command("create", "n", "new", "create a topic", HelpGroup.CHANGING, words=("create",),
                 argument=NEW_TOPIC, operation="create-topic", opens="views.topics.changes.create",
                 keywords="create topic, new topic"),

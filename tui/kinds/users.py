@@ -6,17 +6,17 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import FILTER, Argument, Command, HelpGroup, Where
-from ktui.tui.actions.kind import Kind
+from ktui.tui.actions.command_kinds import FILTER, Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.kind import ResourceType
 from ktui.tui.actions.screen import Screen
-from ktui.tui.actions.selected import Selection, Thing
+from ktui.tui.actions.selected import Resource, Selection
 
 if TYPE_CHECKING:
-    from ktui.tui.actions.rights import Seen
+    from ktui.tui.actions.rights import DataAccess
 
 
 @frozen
-class UserHere(Thing):
+class SelectedUser(Resource):
     """The SCRAM user under the cursor, with all its mechanisms."""
 
     kind = "user"
@@ -32,19 +32,23 @@ class UserHere(Thing):
         return self.name
 
 
-USER: Final = Argument("USER", "a user name", about=lambda name: Selection(thing=UserHere(name)))
+USER: Final = Argument("USER", "a user name", about=lambda name: Selection(thing=SelectedUser(name)))
 
 
-def _read_access() -> tuple[Seen, ...]:
+def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view SCRAM users."""
-    from ktui.tui.actions.rights import DESCRIBE_CLUSTER, THE_SCREEN_SAYS_IT, Seen
+    from ktui.tui.actions.rights import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
 
-    return (Seen("SCRAM users", (DESCRIBE_CLUSTER,), "users", ("user list",), without=THE_SCREEN_SAYS_IT),)
+    return (
+        DataAccess(
+            "SCRAM users", (DESCRIBE_CLUSTER,), "users", ("user list",), without=SCREEN_NAMES_PERMISSION
+        ),
+    )
 
 
-_SELECT: Final = Where("users", "Select a user")
+_SELECT: Final = CommandLocation("users", "Select a user")
 
-KIND: Final = Kind(
+KIND: Final = ResourceType(
     "user",
     (
         Screen("users", "users.view.UsersView", "", "list SCRAM users and their mechanisms", ("users",),
@@ -54,7 +58,7 @@ KIND: Final = Kind(
     (
         Command("add-user", "", "add user", "create a SCRAM user", HelpGroup.CHANGING,
                 words=("add-user",), operation="set-user", stands_for="add-rule", makes_new=True, is_local=True,
-                where=Where("users")),
+                where=CommandLocation("users")),
         Command("set-password", "", "set password", "change the SCRAM user's password", HelpGroup.CHANGING,
                 words=("set-password",), argument=USER, operation="set-user", stands_for="edit-config",
                 is_local=True, where=_SELECT, keywords="reset password, rotate password, rotate credentials"),

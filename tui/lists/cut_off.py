@@ -12,18 +12,18 @@ from typing import Final
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.rates.activity import ActivityChange
-from ktui.adapters.rates.view import RatesView
+from ktui.adapters.rates.view import RatesSnapshot
 
 RECENT_S: Final = 300.0
-LOOKED_AT: Final = 20
+MAX_TOPICS_CHECKED: Final = 20
 _MEAN_WINDOW: Final = 30
 """The number of one-second samples that are averaged to give the rate before the outage."""
 
 
-def cut_off(topics: TopicMap, rates: RatesView) -> list[ActivityChange]:
+def find_interrupted_topics(topics: TopicMap, rates: RatesSnapshot) -> list[ActivityChange]:
     """Return the fully offline topics that had traffic in the last five minutes, most recent first."""
     found = []
-    for topic in islice(_fully_offline_topics(topics), LOOKED_AT):
+    for topic in islice(_fully_offline_topics(topics), MAX_TOPICS_CHECKED):
         points = rates.history(topic.name, RECENT_S)
         known = [(at, value) for at, value in points if value is not None][-_MEAN_WINDOW:]
         active_times = [at for at, value in known if value]

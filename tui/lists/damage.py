@@ -8,18 +8,18 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Final
 
-from ktui.adapters.cluster.health import ALL_WELL, SEVERITY, PartitionClass
+from ktui.adapters.cluster.health import ALL_HEALTHY, CLASSES_WORST_FIRST, PartitionClass
 from ktui.adapters.cluster.partitions import Column, column
-from ktui.adapters.cluster.topics import Chunk, Topic, TopicMap
+from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
 from ktui.frozen import frozen
-from ktui.tui.lists.classes import WELL, ranks
-from ktui.tui.lists.questions import HoldsBroker
+from ktui.tui.lists.classes import HEALTHY_RANK, severity_ranks
+from ktui.tui.lists.questions import ReplicaSetMatcher
 from ktui.tui.lists.slices import Steps
 
 TOPICS_AT_ONCE: Final = 50
 
 
-class Loss(StrEnum):
+class ImpactLevel(StrEnum):
     """The effect of missing replicas on a partition, from most to least severe."""
 
     OFFLINE = "offline"
@@ -32,7 +32,7 @@ class Loss(StrEnum):
 
 
 @frozen
-class DamagedTopic:
+class AffectedTopic:
     """A topic with the number of its partitions that are at one impact level."""
 
     topic: Topic
@@ -42,37 +42,37 @@ class DamagedTopic:
 
 
 @dataclass(frozen=True, eq=False)
-class Damage:
+class PartitionImpact:
     """The affected topics for each impact level, sorted by descending partition count."""
 
-    of: Mapping[Loss, Sequence[DamagedTopic]] = field(default_factory=dict)
+    of: Mapping[ImpactLevel, Sequence[AffectedTopic]] = field(default_factory=dict)
 
-    def count(self, loss: Loss) -> int:
+    def count(self, loss: ImpactLevel) -> int:
         """Return the total number of partitions at an impact level."""
         return sum(lost.count for lost in self.of.get(loss, ()))
 
 
-NO_DAMAGE: Final = Damage()
+NO_IMPACT: Final = PartitionImpact()
 _LOSSES: Final = {
-    PartitionClass.OFFLINE: Loss.OFFLINE,
-    PartitionClass.UNDER_MIN_ISR: Loss.NO_WRITES,
-    PartitionClass.AT_MIN_ISR: Loss.WRITES_AT_RISK,
-    PartitionClass.UNDER_REPLICATED: Loss.COPY_MISSING,
+    PartitionClass.OFFLINE: ImpactLevel.OFFLINE,
+    PartitionClass.UNDER_MIN_ISR: ImpactLevel.NO_WRITES,
+    PartitionClass.AT_MIN_ISR: ImpactLevel.WRITES_AT_RISK,
+    PartitionClass.UNDER_REPLICATED: ImpactLevel.COPY_MISSING,
 }
 
 
-class DamageSearch:
+class ImpactScanner:
     """A scanner that groups unhealthy partitions by impact level, and caches the results for unchanged topics."""
 
     def __init__(self, broker: int | None = None) -> None:
         """Set up the scanner. If `broker` is given, count only the partitions with a replica on that broker."""
-        self._cache: dict[Topic, Mapping[Loss, DamagedTopic]] = {}
-        self._broker_matcher = None if broker is None else HoldsBroker(broker)
+        self._cache: dict[Topic, Mapping[ImpactLevel, AffectedTopic]] = {}
+        self._broker_matcher = None if broker is None else ReplicaSetMatcher(broker)
 
-    def find(self, topics: TopicMap) -> Steps[Damage]:
+    def find(self, topics: TopicMap) -> Steps[PartitionImpact]:
         """Scan the topics incrementally and return the affected topics for each impact level."""
         cached, self._cache = self._cache, {}
-        found: dict[Loss, list[DamagedTopic]] = {}
+        found: dict[ImpactLevel, list[AffectedTopic]] = {}
         for chunk in topics.chunks:
             unhealthy = (
                 [topic for topic in chunk.topics if _is_unhealthy(topic)] if _is_unhealthy(chunk) else []
@@ -87,26 +87,27 @@ class DamageSearch:
             yield
         for affected_topics in found.values():
             affected_topics.sort(key=lambda affected: (-affected.count, affected.topic.name))
-        return Damage(found) if found else NO_DAMAGE
+        return PartitionImpact(found) if found else NO_IMPACT
 
-    def _classify_topic(self, topic: Topic) -> Mapping[Loss, DamagedTopic]:
+    def _classify_topic(self, topic: Topic) -> Mapping[ImpactLevel, AffectedTopic]:
         """Count one topic's unhealthy partitions by impact level."""
-        partition_ranks = ranks(topic)
+        partition_ranks = severity_ranks(topic)
         if self._broker_matcher is not None:
             holds, sets = self._broker_matcher.holds, column(topic.table, Column.REPLICAS)
             partition_ranks = [
-                rank if holds(number) else WELL for rank, number in zip(partition_ranks, sets, strict=True)
+                rank if holds(number) else HEALTHY_RANK
+                for rank, number in zip(partition_ranks, sets, strict=True)
             ]
         losses = {}
-        for rank, count in Counter(rank for rank in partition_ranks if rank < WELL).items():
-            loss = _LOSSES[SEVERITY[rank]]
-            if loss is Loss.WRITES_AT_RISK and topic.settings.min_isr == 1:
-                loss = Loss.LAST_COPY
-            losses[loss] = DamagedTopic(topic, count, partition_ranks.index(rank))
+        for rank, count in Counter(rank for rank in partition_ranks if rank < HEALTHY_RANK).items():
+            loss = _LOSSES[CLASSES_WORST_FIRST[rank]]
+            if loss is ImpactLevel.WRITES_AT_RISK and topic.settings.min_isr == 1:
+                loss = ImpactLevel.LAST_COPY
+            losses[loss] = AffectedTopic(topic, count, partition_ranks.index(rank))
         return losses
 
 
-def _is_unhealthy(topic_or_chunk: Topic | Chunk) -> bool:
+def _is_unhealthy(topic_or_chunk: Topic | TopicChunk) -> bool:
     """Return whether a topic or chunk has a partition that is not OK."""
     health = topic_or_chunk.health
-    return health is not ALL_WELL and health.worst is not PartitionClass.OK
+    return health is not ALL_HEALTHY and health.worst is not PartitionClass.OK

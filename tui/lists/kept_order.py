@@ -6,22 +6,22 @@ from collections.abc import Callable, Hashable
 from typing import Final, Generic, Protocol, TypeVar
 
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.tui.lists.ordering import same_names
+from ktui.tui.lists.ordering import have_same_names
 from ktui.tui.lists.slices import Steps
 
 RESORT_S: Final = 10.0
 
-Index = TypeVar("Index", bound="Movable")
+Index = TypeVar("Index", bound="ReusableOrder")
 
 
-class Movable(Protocol):
+class ReusableOrder(Protocol):
     """An order of keys that can be applied to newer topic data."""
 
     def over(self: Index, topics: TopicMap) -> Index:
         """Return the same order applied to newer topic data."""
 
 
-class KeptOrder(Generic[Index]):
+class CachedOrder(Generic[Index]):
     """A cached sort order that keeps rows stable between updates.
 
     It is recomputed when the sort criteria change, when topics are added or removed, or when it is stale.
@@ -51,7 +51,7 @@ class KeptOrder(Generic[Index]):
         if index is not None and wish == self._criteria:
             unchanged = topics.chunks == self._topics.chunks and data == self._data
             is_fresh = now - self._sorted_at < RESORT_S
-            if unchanged or (is_fresh and (yield from same_names(self._topics, topics))):
+            if unchanged or (is_fresh and (yield from have_same_names(self._topics, topics))):
                 return index.over(topics)
         index = yield from sort()
         self._index, self._criteria, self._topics, self._data, self._sorted_at = (

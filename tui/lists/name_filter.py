@@ -13,10 +13,10 @@ from functools import cached_property
 from time import perf_counter
 from typing import Final
 
-from ktui.adapters.typed.expressions import TakesTooLong, is_found, load_behind
+from ktui.adapters.typed.expressions import RegexTimeoutError, preload_regex, safe_search
 from ktui.aliases import method_aliases
 from ktui.tui.text.sanitise import safe
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _WILDCARD: Final = re.compile(r"(?:\.?\*)+")
 _REGEX_CHARACTERS: Final = re.compile(r"[\^$|\\\[(+]")
@@ -48,8 +48,8 @@ class _BudgetedRegex:
             return None
         started_at = perf_counter()
         try:
-            found = is_found(self._compiled, name)
-        except TakesTooLong:
+            found = safe_search(self._compiled, name)
+        except RegexTimeoutError:
             found = None
         self._budget_s += _BUDGET_PER_NAME_S - (perf_counter() - started_at)
         if found is None or self._budget_s < 0:
@@ -110,7 +110,11 @@ class NameFilter:
         """Return the filter text or its error for display beside the title, or an empty line if there is no filter."""
         if self.is_empty:
             return ()
-        return (Run(safe(self.error), Tone.BAD) if self.error else Run(f"/{safe(self.text)}", Tone.ACCENT),)
+        return (
+            TextRun(safe(self.error), Tone.BAD)
+            if self.error
+            else TextRun(f"/{safe(self.text)}", Tone.ACCENT),
+        )
 
     @property
     def error(self) -> str | None:
@@ -126,7 +130,7 @@ class NameFilter:
     def matches(self) -> Callable[[str], bool]:
         """Return a predicate that tests whether a name passes the filter."""
         if self._is_regex:
-            load_behind()
+            preload_regex()
         if self.is_empty:
             return lambda name: True
         inverse = self.is_inverse

@@ -13,7 +13,7 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.aliases import method_aliases
 
 
-def names_before(topics: TopicMap, name: str) -> int:
+def count_names_before(topics: TopicMap, name: str) -> int:
     """Return the number of topic names that sort before this name."""
     return bisect_left(range(len(topics)), name, key=lambda index: topics.topic_at(index).name)
 
@@ -34,7 +34,7 @@ class NameOrder(NamedTuple):
     @staticmethod
     def for_topics(topics: TopicMap) -> NameOrder:
         """Build the order for a list with one row per topic."""
-        return NameOrder(names_before(topics, "_"), names_before(topics, "`"), len(topics))
+        return NameOrder(count_names_before(topics, "_"), count_names_before(topics, "`"), len(topics))
 
     @staticmethod
     def for_partitions(topics: TopicMap) -> NameOrder:

@@ -20,7 +20,7 @@ Entry = TypeVar("Entry", tuple[int, str], tuple[int, str, int])
 Key = TypeVar("Key", bound=Hashable)
 
 
-def first_in_order(batches: Iterable[Sequence[Entry]], limit: int = LIMIT) -> Steps[list[Entry]]:
+def smallest_entries(batches: Iterable[Sequence[Entry]], limit: int = LIMIT) -> Steps[list[Entry]]:
     """Incrementally find the `limit` smallest entries in the batches, and return them sorted as tuples."""
     smallest: list[Entry] = []
     pending: list[Entry] = []
@@ -59,7 +59,7 @@ class KeyOrder(Generic[Key]):
         return self._rows.get(key)
 
 
-def same_names(before: TopicMap, now: TopicMap) -> Steps[bool]:
+def have_same_names(before: TopicMap, now: TopicMap) -> Steps[bool]:
     """Incrementally check whether two topic maps have the same topic names. This is cheap if most chunks are shared."""
     if before is now:
         return True
@@ -74,9 +74,9 @@ def same_names(before: TopicMap, now: TopicMap) -> Steps[bool]:
     return True
 
 
-def largest_of(topics: Iterable[NameAndBytes], limit: int) -> Steps[tuple[NameAndBytes, ...]]:
+def largest_topics(topics: Iterable[NameAndBytes], limit: int) -> Steps[tuple[NameAndBytes, ...]]:
     """Incrementally find the `limit` largest non-empty topics, and return (name, bytes) pairs, largest first."""
-    found = yield from first_in_order(_size_batches(iter(topics)), limit)
+    found = yield from smallest_entries(_size_batches(iter(topics)), limit)
     return tuple((name, -negative) for negative, name in found)
 
 

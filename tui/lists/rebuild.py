@@ -18,7 +18,7 @@ T = TypeVar("T")
 
 
 @method_aliases(ask="request")
-class Rebuild(Generic[T]):
+class IncrementalRebuilder(Generic[T]):
     """A runner that recomputes a view's content in time slices and displays the result.
 
     `make` returns the steps for the current state, and `show` receives the result. Repeated requests are

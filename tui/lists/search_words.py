@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.records.tail_start import Back, Earliest, Latest, Since, Start
+from ktui.adapters.records.tail_start import Earliest, LastRecords, Latest, Since, Start
 from ktui.adapters.records.tail_view import StopReason, TailSnapshot, TailState
-from ktui.tui.text.formats import age, counted, first_few, size_in_words
+from ktui.tui.text.formats import age, counted, first_few, size_with_unit
 
 SINCE_WIDTH: Final = 7
 LONG_S: Final = 3.0
@@ -15,7 +15,7 @@ _MAX_NAMED_TOPICS: Final = 8
 _NEARLY_ALL: Final = 0.995
 
 
-def time_since(before_ms: int, at_ms: int) -> str:
+def format_time_delta(before_ms: int, at_ms: int) -> str:
     """Format the time between two records, such as `+12ms`, `+1.2s` or `+5m`.
 
     The result is negative if the timestamps are out of order, and empty if either is missing.
@@ -28,7 +28,7 @@ def time_since(before_ms: int, at_ms: int) -> str:
     return f"{sign}{span // 100 / 10}s" if span < 60_000 else f"{sign}{age(span / 1000)}"[:SINCE_WIDTH]
 
 
-def partitions_searched(view: TailSnapshot) -> str:
+def describe_search_scope(view: TailSnapshot) -> str:
     """Describe how many partitions and topics a search reads, such as `12 of 144 partitions in 12 topics`."""
     topics = view.topics or (view,)
     read, total = (
@@ -39,18 +39,18 @@ def partitions_searched(view: TailSnapshot) -> str:
     return f"{partitions} in {counted(len(topics), 'topic')}" if view.topics else partitions
 
 
-def estimate(view: TailSnapshot) -> str | None:
+def describe_search_estimate(view: TailSnapshot) -> str | None:
     """Describe the volume and remaining time of a long search, or return None if it is short or no estimate
     exists yet.
     """
     progress = view.progress
     if view.state is not TailState.READING or progress.bytes is None or (progress.seconds_left or 0) < LONG_S:
         return None
-    volume = f"up to {counted(progress.total, 'record')} (about {size_in_words(progress.bytes)})"
-    return f"{volume} to read in {partitions_searched(view)}: about {age(progress.seconds_left or 0)} left"
+    volume = f"up to {counted(progress.total, 'record')} (about {size_with_unit(progress.bytes)})"
+    return f"{volume} to read in {describe_search_scope(view)}: about {age(progress.seconds_left or 0)} left"
 
 
-def how_far(view: TailSnapshot) -> str | None:
+def describe_search_progress(view: TailSnapshot) -> str | None:
     """Describe a search's progress, such as `41% read, 12s left`, or return None if it is not reading existing
     records.
     """
@@ -60,7 +60,7 @@ def how_far(view: TailSnapshot) -> str | None:
     return f"{part:.0%} read" if left is None else f"{part:.0%} read, {age(left)} left"
 
 
-def where_found(view: TailSnapshot) -> str | None:
+def describe_topic_matches(view: TailSnapshot) -> str | None:
     """Summarize which topics of a multi-topic search had matches, or return None if no summary applies.
 
     A topic that was not fully searched is never reported as having no match.
@@ -95,6 +95,6 @@ def _describe_searched_range(start: Start) -> str:
             return f" since {start}"
         case Latest():
             return " since the search began"
-        case Back(count):
+        case LastRecords(count):
             return f" among the last {counted(count, 'record')} of each partition"
     return f" from offset {start}"

@@ -11,7 +11,7 @@ from itertools import accumulate
 from typing import Final, Protocol
 
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.cluster.topics import Chunk, Topic, TopicMap
+from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
 from ktui.tui.lists.name_order import NameOrder
 from ktui.tui.lists.slices import Steps
 
@@ -55,16 +55,16 @@ class AllPartitions:
         return None if offset is None else self._order.row(offset)
 
 
-class TopicsKept:
+class TopicSelector:
     """A selector that filters topics by a predicate and caches the result per chunk."""
 
     def __init__(self, holds: Callable[[Topic], bool]) -> None:
         self._predicate = holds
-        self._cache: dict[Chunk, Chunk | None] = {}
+        self._cache: dict[TopicChunk, TopicChunk | None] = {}
 
     def select(self, topics: TopicMap) -> Steps[TopicMap]:
         """Incrementally filter the topics, and return a new map of those that match."""
-        results: dict[Chunk, Chunk | None] = {}
+        results: dict[TopicChunk, TopicChunk | None] = {}
         for chunk in topics.chunks:
             if chunk in self._cache:
                 results[chunk] = self._cache[chunk]
@@ -74,16 +74,16 @@ class TopicsKept:
         self._cache = results
         return TopicMap(tuple(chunk for chunk in results.values() if chunk is not None))
 
-    def _filter_chunk(self, chunk: Chunk) -> Chunk | None:
+    def _filter_chunk(self, chunk: TopicChunk) -> TopicChunk | None:
         """Return a chunk of the matching topics: the same object if all match, or None if none does."""
         found = tuple(filter(self._predicate, chunk.topics))
         if len(found) == len(chunk.topics):
             return chunk
-        return Chunk(found) if found else None
+        return TopicChunk(found) if found else None
 
 
 @dataclass(frozen=True, eq=False)
-class KeptPartitions:
+class ChunkSelection:
     """The selected partitions of one chunk, as ascending partition indexes per topic."""
 
     topics: tuple[Topic, ...]
@@ -101,10 +101,10 @@ class KeptPartitions:
 
 
 @dataclass(frozen=True, eq=False)
-class SomePartitions:
+class SelectedPartitions:
     """A row index over the selected partitions, ordered by topic name and partition index."""
 
-    parts: tuple[KeptPartitions, ...]
+    parts: tuple[ChunkSelection, ...]
 
     @cached_property
     def _ends(self) -> tuple[int, ...]:
@@ -148,7 +148,7 @@ class SomePartitions:
                     yield topic, index
 
 
-class PartitionsKept:
+class PartitionSelector:
     """A selector that picks partitions from each topic and caches the result per chunk.
 
     Chunks that `may_hold` rejects are not scanned.
@@ -157,15 +157,15 @@ class PartitionsKept:
     def __init__(
         self,
         pick: Callable[[Topic], Iterable[int]],
-        may_hold: Callable[[Chunk], bool] = lambda chunk: True,
+        may_hold: Callable[[TopicChunk], bool] = lambda chunk: True,
     ) -> None:
         self._pick = pick
         self._may_hold = may_hold
-        self._cache: dict[Chunk, KeptPartitions | None] = {}
+        self._cache: dict[TopicChunk, ChunkSelection | None] = {}
 
-    def select(self, topics: TopicMap, limit: int | None = None) -> Steps[SomePartitions]:
+    def select(self, topics: TopicMap, limit: int | None = None) -> Steps[SelectedPartitions]:
         """Incrementally select the matching partitions. With a `limit`, stop after the chunk that reaches it."""
-        results: dict[Chunk, KeptPartitions | None] = {}
+        results: dict[TopicChunk, ChunkSelection | None] = {}
         found = 0
         for chunk in topics.chunks:
             if limit is not None and found >= limit:
@@ -179,9 +179,9 @@ class PartitionsKept:
             part = results[chunk]
             found += part.ends[-1] if part is not None else 0
         self._cache = results
-        return SomePartitions(tuple(part for part in results.values() if part is not None))
+        return SelectedPartitions(tuple(part for part in results.values() if part is not None))
 
-    def _scan_chunk(self, chunk: Chunk) -> Steps[KeptPartitions | None]:
+    def _scan_chunk(self, chunk: TopicChunk) -> Steps[ChunkSelection | None]:
         """Incrementally select the matching partitions of one chunk, or return None if there are none."""
         found: list[tuple[Topic, array[int]]] = []
         scanned = 0
@@ -194,4 +194,4 @@ class PartitionsKept:
                 scanned = 0
                 yield
         yield
-        return KeptPartitions(tuple(t for t, _ in found), tuple(i for _, i in found)) if found else None
+        return ChunkSelection(tuple(t for t, _ in found), tuple(i for _, i in found)) if found else None

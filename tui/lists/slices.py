@@ -6,10 +6,10 @@ from collections.abc import Callable
 from time import perf_counter
 from typing import Final
 
-from ktui.adapters.common.steps import Steps, at_once
+from ktui.adapters.common.steps import Steps, run_steps_sync
 from ktui.aliases import method_aliases
 
-__all__ = ("BUDGET_S", "SlicedRun", "Steps", "at_once")
+__all__ = ("BUDGET_S", "SlicedRun", "Steps", "run_steps_sync")
 
 BUDGET_S: Final = 0.004
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from ktui.adapters.cluster.health import SEVERITY
+from ktui.adapters.cluster.health import CLASSES_WORST_FIRST
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.tui.lists.ordering import KeyOrder, first_in_order
+from ktui.tui.lists.ordering import KeyOrder, smallest_entries
 from ktui.tui.lists.slices import Steps
 
 SortKey = Callable[[Topic], int]
@@ -41,17 +41,17 @@ class OrderedTopics:
         return OrderedTopics(self._order, topics)
 
 
-def health_order(topic: Topic) -> int:
+def health_sort_key(topic: Topic) -> int:
     """Return a sort key that puts the worst health class first, then the topics with the most partitions in
     that class.
     """
     worst = topic.health.worst
-    return SEVERITY.index(worst) * 1_000_000 - min(999_999, topic.health.of_class(worst))
+    return CLASSES_WORST_FIRST.index(worst) * 1_000_000 - min(999_999, topic.health.of_class(worst))
 
 
-def ordered(topics: TopicMap, key: SortKey, *, is_reversed: bool) -> Steps[OrderedTopics]:
+def sort_topics(topics: TopicMap, key: SortKey, *, is_reversed: bool) -> Steps[OrderedTopics]:
     """Incrementally sort the topics by a key, keeping only the first 10,000."""
-    found: list[tuple[int, str]] = yield from first_in_order(_sort_entry_batches(topics, key, is_reversed))
+    found: list[tuple[int, str]] = yield from smallest_entries(_sort_entry_batches(topics, key, is_reversed))
     return OrderedTopics(KeyOrder([name for _, name in found]), topics)
 
 

@@ -9,16 +9,16 @@ from typing import Final
 from textual.color import Color
 from textual.theme import BUILTIN_THEMES, Theme
 
-from ktui.tui.look.themes import Palette, theme_of
+from ktui.tui.look.themes import Palette, build_theme
 
 KNOWN_THEMES: Final = tuple(name for name, theme in BUILTIN_THEMES.items() if not theme.ansi)
-LEAST_CONTRAST: Final = 4.5
+MIN_CONTRAST: Final = 4.5
 """The minimum contrast ratio for text, according to WCAG 2."""
 _STEPS: Final = 20
 
 
 @cache
-def known_theme(name: str) -> Theme:
+def adapt_textual_theme(name: str) -> Theme:
     """Convert a built-in Textual theme to ktui's palette, adjusting any text color that has too little contrast."""
     theme = BUILTIN_THEMES[name]
     generated = theme.to_color_system().generate()
@@ -33,7 +33,7 @@ def known_theme(name: str) -> Theme:
         """Return the hex value of a color, by default the primary one, adjusted to be readable on every background."""
         return _ensure_contrast(Color.parse(colour) if colour else primary, backgrounds, dark=theme.dark).hex
 
-    return theme_of(
+    return build_theme(
         name,
         Palette(
             background=background.hex,
@@ -61,7 +61,7 @@ def _ensure_contrast(colour: Color, backgrounds: Sequence[Color], *, dark: bool)
         (
             candidate
             for candidate in mixed
-            if min(contrast(candidate, background) for background in backgrounds) >= LEAST_CONTRAST
+            if min(contrast(candidate, background) for background in backgrounds) >= MIN_CONTRAST
         ),
         end,
     )

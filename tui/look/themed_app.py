@@ -11,40 +11,40 @@ from textual.theme import BUILTIN_THEMES
 
 from ktui.adapters.common.yield_to_screen import ScreenPriority
 from ktui.aliases import method_aliases
-from ktui.tui.console.settings import ConsoleLook
+from ktui.tui.console.settings import ConsoleAppearance
 from ktui.tui.look.themes import OWN_THEMES
 from ktui.tui.text import sanitise
 from ktui.tui.tty.charset import Charset
-from ktui.tui.tty.own_app import OwnApp
-from ktui.widgets.text.ascii_signs import SIGNS, AsciiScrollBar, AsciiSigns
+from ktui.tui.tty.own_app import BaseApp
+from ktui.widgets.text.ascii_signs import REPLACED_SYMBOLS, AsciiFilter, AsciiScrollBar
 
 Result = TypeVar("Result")
 
 
 @method_aliases(put_on="apply_theme")
-class ThemedApp(OwnApp[Result]):
+class ThemedApp(BaseApp[Result]):
     """An application that applies the configured theme and character set.
 
     Text from a cluster is escaped if the terminal cannot display it, or if it could be mistaken for one of
     ktui's symbols.
     """
 
-    def __init__(self, look: ConsoleLook, *, screen_priority: ScreenPriority | None = None) -> None:
+    def __init__(self, look: ConsoleAppearance, *, screen_priority: ScreenPriority | None = None) -> None:
         # Textual handles NO_COLOR when the App is constructed, so a theme that is set later comes too late.
         super().__init__(screen_priority=screen_priority, ansi_color=True if look.is_colourless else None)
         for theme in OWN_THEMES.values():
             self.register_theme(theme)
         self.apply_theme(look.theme or next(iter(OWN_THEMES)))
-        self._ascii_filter = None if look.charset is Charset.UNICODE else AsciiSigns()
+        self._ascii_filter = None if look.charset is Charset.UNICODE else AsciiFilter()
         ScrollBar.renderer = ScrollBarRender if self._ascii_filter is None else AsciiScrollBar
-        sanitise.show_only(_DISPLAY_CHECKS[look.charset])
+        sanitise.set_printable_check(_DISPLAY_CHECKS[look.charset])
 
     def apply_theme(self, theme: str) -> None:
         """Activate one of ktui's themes, or a built-in Textual theme after adapting it."""
         if theme not in OWN_THEMES and theme in BUILTIN_THEMES and not BUILTIN_THEMES[theme].ansi:
-            from ktui.tui.look.known_themes import known_theme
+            from ktui.tui.look.known_themes import adapt_textual_theme
 
-            self.register_theme(known_theme(theme))
+            self.register_theme(adapt_textual_theme(theme))
         self.theme = theme
 
     def get_line_filters(self) -> Sequence[LineFilter]:
@@ -55,7 +55,7 @@ class ThemedApp(OwnApp[Result]):
 
 def _is_printable_without_symbols(text: str) -> bool:
     """Return whether the text is printable and has none of the non-ASCII symbols that ktui draws."""
-    return text.isprintable() and (text.isascii() or SIGNS.isdisjoint(text))
+    return text.isprintable() and (text.isascii() or REPLACED_SYMBOLS.isdisjoint(text))
 
 
 def _is_printable_ascii(text: str) -> bool:

@@ -16,10 +16,10 @@ from textual.theme import BUILTIN_THEMES, Theme
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text
 from ktui.frozen import frozen
-from ktui.tui.console.settings import ConsoleLook
+from ktui.tui.console.settings import ConsoleAppearance
 from ktui.tui.profiles.config import Config
-from ktui.tui.profiles.places import line_of
-from ktui.tui.tty.charset import charset_for
+from ktui.tui.profiles.places import find_setting_line
+from ktui.tui.tty.charset import detect_charset
 from ktui.tui.tty.terminal import TERMINAL_THEME, has_few_colours, has_no_colour, is_light
 
 DARK: Final = "ktui-dark"
@@ -45,7 +45,7 @@ class Palette:
     error: str
 
 
-def theme_of(name: str, palette: Palette, *, dark: bool, ansi: bool = False, **more: str) -> Theme:
+def build_theme(name: str, palette: Palette, *, dark: bool, ansi: bool = False, **more: str) -> Theme:
     """Build a Textual theme that uses the palette's exact colors, without the tint that Textual would add to text."""
     variables = {
         "text-primary": palette.primary,
@@ -157,10 +157,10 @@ _TERMINAL: Final = Palette(
 OWN_THEMES: Final[Mapping[str, Theme]] = {
     theme.name: theme
     for theme in (
-        theme_of(DARK, _DARK, dark=True),
-        theme_of(LIGHT, _LIGHT, dark=False),
-        theme_of("ktui-high-contrast", _HIGH_CONTRAST, dark=True),
-        theme_of(
+        build_theme(DARK, _DARK, dark=True),
+        build_theme(LIGHT, _LIGHT, dark=False),
+        build_theme("ktui-high-contrast", _HIGH_CONTRAST, dark=True),
+        build_theme(
             TERMINAL_THEME,
             _TERMINAL,
             dark=True,
@@ -180,18 +180,18 @@ OWN_THEMES: Final[Mapping[str, Theme]] = {
 """The themes that ktui defines, in the order in which they are offered. The first is the default."""
 
 
-def look_of(config: Config) -> ConsoleLook:
+def resolve_appearance(config: Config) -> ConsoleAppearance:
     """Return the configured theme and character set, limited to what the terminal supports.
 
     Raises ConfigError if the theme does not exist.
     """
     name = config.theme.lower() if config.theme else None
     if name is not None and name not in OWN_THEMES and name not in BUILTIN_THEMES:
-        line = line_of(read_text(config.file), ("theme",)) if config.path.is_file() else None
+        line = find_setting_line(read_text(config.file), ("theme",)) if config.path.is_file() else None
         where = f"line {line}: " if line else ""
         raise ConfigError(f"{config.file}: {where}theme: {name!r} is not one of {', '.join(OWN_THEMES)}")
     if has_few_colours():
         name = TERMINAL_THEME
     elif name is None and is_light():
         name = LIGHT
-    return ConsoleLook(name, charset_for(config.wants_ascii), is_colourless=has_no_colour())
+    return ConsoleAppearance(name, detect_charset(config.wants_ascii), is_colourless=has_no_colour())

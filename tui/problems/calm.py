@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
-from ktui.tui.problems.verdict import gaps, put_off
-from ktui.tui.problems.words import what
+from ktui.adapters.problems.book import NOT_CHECKED, ProblemsSnapshot
+from ktui.tui.problems.verdict import format_unknown_areas, snoozed_root_problems
+from ktui.tui.problems.words import problem_title
 from ktui.tui.text.formats import counted, number
-from ktui.tui.text.verdict import NO_BROKER_ANSWERS, NO_TOPIC_SEEN
+from ktui.tui.text.verdict import NO_BROKER_RESPONDS, NO_VISIBLE_TOPICS_MESSAGE
 
 
-def calm_sentence(
-    snapshot: ClusterSnapshot, problems: ProblemsView = NOT_LOOKED, *, elect_key: str | None = "E"
+def no_problems_message(
+    snapshot: ClusterSnapshot, problems: ProblemsSnapshot = NOT_CHECKED, *, elect_key: str | None = "E"
 ) -> str:
     """Return the message for an empty problem list, noting anything that is unknown, still loading or snoozed.
 
@@ -20,9 +20,9 @@ def calm_sentence(
     if not snapshot.is_loaded:
         return "Topics have not been loaded yet."
     if snapshot.is_unanswered:
-        return NO_BROKER_ANSWERS
+        return NO_BROKER_RESPONDS
     if snapshot.sees_no_topic:
-        return NO_TOPIC_SEEN
+        return NO_VISIBLE_TOPICS_MESSAGE
     health = snapshot.topics.health
     if health.not_loaded:
         return f"No problems found so far: {counted(health.not_loaded, 'partition')} not loaded yet."
@@ -36,12 +36,12 @@ def calm_sentence(
     summary = (
         f"{topics}, {partitions}, {replication}." if snapshot.topics else "the cluster has no topics yet."
     )
-    if snoozed := put_off(problems):
+    if snoozed := snoozed_root_problems(problems):
         more = f" and {number(len(snoozed) - 1)} more" if len(snoozed) > 1 else ""
-        missing = f" Unknown: {gaps(problems)}." if problems.not_known else ""
-        return f"No active problems. Snoozed: {what(snoozed[0])}{more}.{missing}"
+        missing = f" Unknown: {format_unknown_areas(problems)}." if problems.not_known else ""
+        return f"No active problems. Snoozed: {problem_title(snoozed[0])}{more}.{missing}"
     if problems.not_known:
-        missing = gaps(problems)
+        missing = format_unknown_areas(problems)
         # The topic count is omitted so that the sentence fits in 80 columns.
         rest = f"{partitions}, {replication}." if snapshot.topics else "The cluster has no topics yet."
         return f"No problems found so far. Unknown: {missing}. {rest}"

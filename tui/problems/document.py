@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import fields
 from typing import Any
 
-from ktui.adapters.problems.model import About, Effect, Problem
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemSubject
 from ktui.adapters.typed.moments import iso_utc
 from ktui.tui.problems.words import shell_step
 
@@ -32,7 +32,7 @@ def problem_document(problem: Problem) -> Json:
     }
 
 
-def _non_default_fields(details: About | Effect) -> Iterator[tuple[str, Any]]:
+def _non_default_fields(details: ProblemSubject | ProblemImpact) -> Iterator[tuple[str, Any]]:
     """Yield the name and value of each field that differs from its default, converting tuples to lists."""
     for field in fields(details):
         if (value := getattr(details, field.name)) != field.default:

@@ -5,32 +5,34 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui.adapters.problems.model import Kind, Problem
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.adapters.problems.model import Problem, ProblemKind
+from ktui.tui.actions.page_stack import Location, ScreenName
 
-_BY_KIND: Final[Mapping[Kind, ScreenName]] = {
-    Kind.CLUSTER_UNREACHABLE: ScreenName.BROKERS,
-    Kind.CLUSTER_MISMATCH: ScreenName.BROKERS,
-    Kind.NO_CONTROLLER: ScreenName.QUORUM,
-    Kind.ZOOKEEPER_UNREACHABLE: ScreenName.QUORUM,
-    Kind.CONTROLLER_MISSING: ScreenName.QUORUM,
-    Kind.MOVE_STUCK: ScreenName.MOVES,
-    Kind.THROTTLE_LEFT: ScreenName.MOVES,
-    Kind.CERTIFICATE_ENDS: ScreenName.BROKERS,
-    Kind.INTERNAL_TOPIC_MISSING: ScreenName.BROKERS,
-    Kind.VERSIONS_DIFFER: ScreenName.BROKERS,
+_BY_KIND: Final[Mapping[ProblemKind, ScreenName]] = {
+    ProblemKind.CLUSTER_UNREACHABLE: ScreenName.BROKERS,
+    ProblemKind.CLUSTER_MISMATCH: ScreenName.BROKERS,
+    ProblemKind.NO_CONTROLLER: ScreenName.QUORUM,
+    ProblemKind.ZOOKEEPER_UNREACHABLE: ScreenName.QUORUM,
+    ProblemKind.CONTROLLER_MISSING: ScreenName.QUORUM,
+    ProblemKind.MOVE_STUCK: ScreenName.MOVES,
+    ProblemKind.THROTTLE_LEFT: ScreenName.MOVES,
+    ProblemKind.CERTIFICATE_ENDS: ScreenName.BROKERS,
+    ProblemKind.INTERNAL_TOPIC_MISSING: ScreenName.BROKERS,
+    ProblemKind.VERSIONS_DIFFER: ScreenName.BROKERS,
 }
 
 
-def place_of(problem: Problem) -> Place:
+def problem_location(problem: Problem) -> Location:
     """Return the location of the screen that shows the problem's subject."""
     about = problem.about
     if problem.kind in _BY_KIND:
-        return Place(_BY_KIND[problem.kind])
+        return Location(_BY_KIND[problem.kind])
     if about.group is not None:
-        return Place(ScreenName.GROUP, about.group)
+        return Location(ScreenName.GROUP, about.group)
     if about.connector is not None:
-        return Place(ScreenName.CONNECTOR, about.connector)
+        return Location(ScreenName.CONNECTOR, about.connector)
     if about.topic is not None:
-        return Place(ScreenName.TOPIC, about.topic)
-    return Place(ScreenName.PARTITIONS) if about.broker is None else Place(ScreenName.BROKER, about.broker)
+        return Location(ScreenName.TOPIC, about.topic)
+    return (
+        Location(ScreenName.PARTITIONS) if about.broker is None else Location(ScreenName.BROKER, about.broker)
+    )

@@ -5,66 +5,72 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
-from ktui.adapters.problems.model import Kind, Problem, Severity
-from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, what, what_within
+from ktui.adapters.problems.book import NOT_CHECKED, ProblemsSnapshot
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity
+from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, fit_problem_title, problem_title
 from ktui.tui.text.formats import age, counted, number
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import Times
-from ktui.tui.text.verdict import CONNECTING, OK_SIGN, Verdict
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.text.verdict import CONNECTING, OK_SYMBOL, HealthIndicator
 from ktui.widgets.text.cells import Tone
 from ktui.widgets.text.fitting import cut_start
 
 NOT_YET: Final = "○"
-LOCAL: Final = Times()
-MOST_OF_TITLE: Final = 40
+LOCAL: Final = TimeFormatter()
+MAX_TITLE_WIDTH: Final = 40
 """The maximum width of the worst problem's title in the header."""
 
 
-def verdict(
+def health_verdict(
     snapshot: ClusterSnapshot,
-    problems: ProblemsView = NOT_LOOKED,
+    problems: ProblemsSnapshot = NOT_CHECKED,
     *,
-    times: Times = LOCAL,
+    times: TimeFormatter = LOCAL,
     now: float = 0.0,
     silence_s: float | None = None,
     error: str | None = None,
-) -> Verdict:
+) -> HealthIndicator:
     """Return the header's health summary: not connected, stale, the worst problem, loading or OK.
 
     `silence_s` is the time since the last response, if that is long enough for the data to be stale.
     """
     if not snapshot.brokers_loaded and not snapshot.is_loaded:
-        return Verdict("NOT CONNECTED", Tone.BAD) if error else CONNECTING
+        return HealthIndicator("NOT CONNECTED", Tone.BAD) if error else CONNECTING
     worst = problems.worst
     if silence_s is not None and not snapshot.is_unanswered:
-        return Verdict(f"STALE {age(silence_s)}", Tone.BAD)
+        return HealthIndicator(f"STALE {age(silence_s)}", Tone.BAD)
     if worst is not None:
         more = len(problems.counted_problems) - 1
         text = headline(worst, times, now) + (f" (+{number(more)} more)" if more else "")
-        return Verdict(text, SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity])
+        return HealthIndicator(text, SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity])
     if not snapshot.is_loaded:
-        return Verdict("loading topics…", Tone.MUTED, NOT_YET)
-    snoozed_count = len(put_off(problems))
+        return HealthIndicator("loading topics…", Tone.MUTED, NOT_YET)
+    snoozed_count = len(snoozed_root_problems(problems))
     suffix = f", {number(snoozed_count)} snoozed" if snoozed_count else ""
     if problems.not_known:
-        return Verdict(f"OK so far (unknown: {gaps(problems)}){suffix}", Tone.NORMAL, NOT_YET)
-    return Verdict(f"OK{suffix}", Tone.GOOD, OK_SIGN)
+        return HealthIndicator(
+            f"OK so far (unknown: {format_unknown_areas(problems)}){suffix}", Tone.NORMAL, NOT_YET
+        )
+    return HealthIndicator(f"OK{suffix}", Tone.GOOD, OK_SYMBOL)
 
 
-def headline(problem: Problem, times: Times, now: float, most: int = MOST_OF_TITLE) -> str:
+def headline(problem: Problem, times: TimeFormatter, now: float, most: int = MAX_TITLE_WIDTH) -> str:
     """Return a problem's headline: its impact if it blocks clients, or else its title.
 
     Examples are `audit is offline` and `broker 3 is missing`. Names are shortened to fit in `most` cells.
     """
     effect = problem.effect
     if problem.about.advertised is not None:
-        return what(problem)
-    if problem.kind is Kind.CLUSTER_UNREACHABLE:
+        return problem_title(problem)
+    if problem.kind is ProblemKind.CLUSTER_UNREACHABLE:
         since = "" if problem.since is None else f" since {times.short(problem.since, now)}"
-        return f"{_unreachable_headline(effect.count)}{since}" if effect.count else f"{what(problem)}{since}"
+        return (
+            f"{_unreachable_headline(effect.count)}{since}"
+            if effect.count
+            else f"{problem_title(problem)}{since}"
+        )
     if problem.about.broker is None or not (effect.offline or effect.refuse_writes):
-        return what_within(problem, most)
+        return fit_problem_title(problem, most)
     blocked, singular, plural = (
         (effect.offline, "is offline", "are offline")
         if effect.offline
@@ -80,12 +86,12 @@ def _unreachable_headline(brokers: int) -> str:
     return "Broker unreachable" if brokers == 1 else f"All {number(brokers)} brokers unreachable"
 
 
-def gaps(problems: ProblemsView) -> str:
+def format_unknown_areas(problems: ProblemsSnapshot) -> str:
     """List the areas whose health is unknown, such as `groups, zookeeper`."""
     return ", ".join(map(safe, problems.not_known))
 
 
-def put_off(problems: ProblemsView) -> list[Problem]:
+def snoozed_root_problems(problems: ProblemsSnapshot) -> list[Problem]:
     """Return the snoozed problems, excluding notes and problems that another problem explains."""
     return [
         problem

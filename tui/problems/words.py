@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.problems.model import Act, Effect, Kind, Problem, Severity
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
 from ktui.frozen import frozen
 from ktui.tui.text.formats import age, counted, number, rate
 from ktui.tui.text.sanitise import safe
@@ -16,7 +16,7 @@ from ktui.widgets.text.fitting import cut_start, text_width
 
 SEVERITY_TONE: Final = {Severity.RED: Tone.BAD, Severity.AMBER: Tone.WARN, Severity.NOTE: Tone.MUTED}
 SEVERITY_SIGN: Final = {Severity.RED: "✕", Severity.AMBER: "▲", Severity.NOTE: "·"}
-LEAST_NAME: Final = 12
+MIN_NAME_WIDTH: Final = 12
 """The minimum width of a shortened name."""
 
 
@@ -32,30 +32,30 @@ class NextStep:
     command: str | None = None
 
 
-def what(problem: Problem) -> str:
+def problem_title(problem: Problem) -> str:
     """Return a problem's title, such as `broker 3 is missing`."""
     return _TITLES[problem.kind](problem)
 
 
-def what_within(problem: Problem, width: int) -> str:
+def fit_problem_title(problem: Problem, width: int) -> str:
     """Return a problem's title, with its topic, group or connector name shortened to fit `width` where possible."""
-    title, about = what(problem), problem.about
+    title, about = problem_title(problem), problem.about
     excess = text_width(title) - width
     name = about.topic or about.group or about.connector
     if excess <= 0 or name is None:
         return title
-    shorter = cut_start(safe(name), max(LEAST_NAME, text_width(safe(name)) - excess))
+    shorter = cut_start(safe(name), max(MIN_NAME_WIDTH, text_width(safe(name)) - excess))
     changed = replace(
         about,
         topic=about.topic and shorter,
         group=about.group and shorter,
         connector=about.connector and shorter,
     )
-    title = what(replace(problem, about=changed))
+    title = problem_title(replace(problem, about=changed))
     if about.connector is None or text_width(title) <= width:
         return title
     # The adjacent column says what failed.
-    return f"connector {cut_start(safe(name), max(LEAST_NAME, width - len('connector ')))}"
+    return f"connector {cut_start(safe(name), max(MIN_NAME_WIDTH, width - len('connector ')))}"
 
 
 def _topic_title(singular: str, plural: str) -> Callable[[Problem], str]:
@@ -97,45 +97,49 @@ def _broker_title(text: str) -> Callable[[Problem], str]:
     return lambda problem: f"broker {problem.about.broker} {text}"
 
 
-_TITLES: Final[Mapping[Kind, Callable[[Problem], str]]] = {
-    Kind.CLUSTER_UNREACHABLE: lambda problem: (
+_TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
+    ProblemKind.CLUSTER_UNREACHABLE: lambda problem: (
         "no broker is responding"
         if problem.about.advertised is None
         else f"cannot reach advertised {safe(problem.about.advertised)}"
     ),
-    Kind.CLUSTER_MISMATCH: lambda problem: f"wrong cluster at {safe(problem.about.place or 'an address')}",
-    Kind.NO_CONTROLLER: lambda problem: "no active controller",
-    Kind.ZOOKEEPER_UNREACHABLE: lambda problem: "ZooKeeper is not responding",
-    Kind.BROKER_MISSING: _broker_title("is missing"),
-    Kind.BROKER_FENCED: _broker_title("is fenced"),
-    Kind.PARTITIONS_OFFLINE: _topic_title("is offline", "more topics are offline"),
-    Kind.UNDER_MIN_ISR: _topic_title("is under min ISR", "more topics are under min ISR"),
-    Kind.UNDER_REPLICATED: _topic_title("is under-replicated", "more topics are under-replicated"),
-    Kind.UNCLEAN_ELECTION: lambda problem: _unclean_election_title(problem),
-    Kind.INTERNAL_TOPIC_MISSING: lambda problem: f"{safe(problem.about.place or '')} cannot be created",
-    Kind.LOG_DIRECTORY_FAILED: lambda problem: f"log dir failed on broker {problem.about.broker}",
-    Kind.DISK_FULL: lambda problem: _broker_title(
+    ProblemKind.CLUSTER_MISMATCH: lambda problem: (
+        f"wrong cluster at {safe(problem.about.place or 'an address')}"
+    ),
+    ProblemKind.NO_CONTROLLER: lambda problem: "no active controller",
+    ProblemKind.ZOOKEEPER_UNREACHABLE: lambda problem: "ZooKeeper is not responding",
+    ProblemKind.BROKER_MISSING: _broker_title("is missing"),
+    ProblemKind.BROKER_FENCED: _broker_title("is fenced"),
+    ProblemKind.PARTITIONS_OFFLINE: _topic_title("is offline", "more topics are offline"),
+    ProblemKind.UNDER_MIN_ISR: _topic_title("is under min ISR", "more topics are under min ISR"),
+    ProblemKind.UNDER_REPLICATED: _topic_title("is under-replicated", "more topics are under-replicated"),
+    ProblemKind.UNCLEAN_ELECTION: lambda problem: _unclean_election_title(problem),
+    ProblemKind.INTERNAL_TOPIC_MISSING: lambda problem: (
+        f"{safe(problem.about.place or '')} cannot be created"
+    ),
+    ProblemKind.LOG_DIRECTORY_FAILED: lambda problem: f"log dir failed on broker {problem.about.broker}",
+    ProblemKind.DISK_FULL: lambda problem: _broker_title(
         "disk nearly full" if problem.effect.left_s is None else "disk filling up"
     )(problem),
-    Kind.GROUP_LOSING_RECORDS: _group_title("is losing records"),
-    Kind.GROUP_STUCK: _group_title("is stuck"),
-    Kind.GROUP_BEHIND: lambda problem: _group_title(_lagging_group_phrase(problem))(problem),
-    Kind.GROUP_OFF_BY_ONE: _group_title("commits off by one"),
-    Kind.OPEN_TRANSACTION: _group_title("is blocked by a transaction"),
-    Kind.CONNECTOR_FAILED: _connector_title("has failed"),
-    Kind.TASK_FAILED: _connector_title("has failed tasks"),
-    Kind.CONTROLLER_MISSING: lambda problem: (
-        f"{_controller_label(problem)} is {'missing' if problem.next is Act.START else 'lagging'}"
+    ProblemKind.GROUP_LOSING_RECORDS: _group_title("is losing records"),
+    ProblemKind.GROUP_STUCK: _group_title("is stuck"),
+    ProblemKind.GROUP_BEHIND: lambda problem: _group_title(_lagging_group_phrase(problem))(problem),
+    ProblemKind.GROUP_OFF_BY_ONE: _group_title("commits off by one"),
+    ProblemKind.OPEN_TRANSACTION: _group_title("is blocked by a transaction"),
+    ProblemKind.CONNECTOR_FAILED: _connector_title("has failed"),
+    ProblemKind.TASK_FAILED: _connector_title("has failed tasks"),
+    ProblemKind.CONTROLLER_MISSING: lambda problem: (
+        f"{_controller_label(problem)} is {'missing' if problem.next is SuggestedAction.START else 'lagging'}"
     ),
-    Kind.MOVE_STUCK: _topic_title("has a stuck reassignment", "more topics have stuck reassignments"),
-    Kind.THROTTLE_LEFT: lambda problem: (
+    ProblemKind.MOVE_STUCK: _topic_title("has a stuck reassignment", "more topics have stuck reassignments"),
+    ProblemKind.THROTTLE_LEFT: lambda problem: (
         f"leftover throttle on {counted(problem.effect.count or 1, 'broker')}"
     ),
-    Kind.CERTIFICATE_ENDS: lambda problem: _certificate_title(problem),
-    Kind.ONE_COPY: _topic_title("has only one replica", "more topics have only one replica"),
-    Kind.VERSIONS_DIFFER: lambda problem: "broker versions differ",
-    Kind.DELETION_WAITS: _topic_title("is pending deletion", "more topics are pending deletion"),
-    Kind.LEADERS_AWAY: lambda problem: f"{counted(problem.effect.count or 1, 'non-preferred leader')}",
+    ProblemKind.CERTIFICATE_ENDS: lambda problem: _certificate_title(problem),
+    ProblemKind.ONE_COPY: _topic_title("has only one replica", "more topics have only one replica"),
+    ProblemKind.VERSIONS_DIFFER: lambda problem: "broker versions differ",
+    ProblemKind.DELETION_WAITS: _topic_title("is pending deletion", "more topics are pending deletion"),
+    ProblemKind.LEADERS_AWAY: lambda problem: f"{counted(problem.effect.count or 1, 'non-preferred leader')}",
 }
 
 
@@ -153,7 +157,7 @@ def _certificate_title(problem: Problem) -> str:
     return f"certificate expiry: {owner}{f' and {more} more' if more else ''}"
 
 
-def effect_words(effect: Effect) -> str:
+def describe_effect(effect: ProblemImpact) -> str:
     """Describe a problem's impact, worst first, or return an empty string if there is nothing to report.
 
     For example: `1 partition offline, 20 at min ISR`.
@@ -161,7 +165,7 @@ def effect_words(effect: Effect) -> str:
     return ", ".join(_effect_phrases(effect))
 
 
-def _effect_phrases(effect: Effect) -> Iterator[str]:
+def _effect_phrases(effect: ProblemImpact) -> Iterator[str]:
     """Yield one phrase for each known aspect of a problem's impact, worst first."""
     yield from _partition_phrases(effect)
     if effect.may_have_lost:
@@ -192,7 +196,7 @@ def _describe_quorum_tolerance(more: int) -> str:
     )
 
 
-def _partition_phrases(effect: Effect) -> Iterator[str]:
+def _partition_phrases(effect: ProblemImpact) -> Iterator[str]:
     """Yield the partition count for each unhealthy state. Only the first phrase includes the noun "partition"."""
     counts = (
         (effect.offline, "offline"),
@@ -212,32 +216,34 @@ def next_step(problem: Problem) -> NextStep:
     """Return the single recommended action for a problem."""
     about = problem.about
     match problem.next:
-        case Act.START if problem.start_first:
+        case SuggestedAction.START if problem.start_first:
             first = [*map(str, problem.start_first)]
-            return NextStep(f"start broker{'s' if len(first) > 1 else ''} {listing(first, 'and')} first")
-        case Act.START:
+            return NextStep(
+                f"start broker{'s' if len(first) > 1 else ''} {join_with_conjunction(first, 'and')} first"
+            )
+        case SuggestedAction.START:
             return NextStep(f"start {_component_to_start(problem)}")
-        case Act.FREE_SPACE:
+        case SuggestedAction.FREE_SPACE:
             return NextStep("grow disk or reassign")
-        case Act.RENEW:
+        case SuggestedAction.RENEW:
             return NextStep("renew certificate")
-        case Act.WAIT:
+        case SuggestedAction.WAIT:
             return NextStep("wait")
-        case Act.WHY:
+        case SuggestedAction.WHY:
             return NextStep("diagnose", "why-here")
-        case Act.RESTART:
+        case SuggestedAction.RESTART:
             return NextStep("restart", "restart-connector")
-        case Act.ELECT:
+        case SuggestedAction.ELECT:
             return NextStep("elect leaders", "elect")
-        case Act.REASSIGN:
+        case SuggestedAction.REASSIGN:
             return NextStep("add replicas" if about.topic else "reassign", "move")
-        case Act.UNREGISTER:
+        case SuggestedAction.UNREGISTER:
             return NextStep(f"start it, or unregister {about.broker}", "unregister")
-        case Act.CLEAR_THROTTLE:
+        case SuggestedAction.CLEAR_THROTTLE:
             return NextStep("remove throttle", "clear-throttle")
-        case Act.ADD_BROKERS:
+        case SuggestedAction.ADD_BROKERS:
             return NextStep("add brokers or lower the RF")
-        case Act.CHECK_LISTENERS:
+        case SuggestedAction.CHECK_LISTENERS:
             return NextStep("check advertised.listeners")
         case _:
             return NextStep("inspect", "open")
@@ -252,11 +258,11 @@ def _component_to_start(problem: Problem) -> str:
         return f"broker {about.broker}"
     if about.connector is not None:
         return "its worker"
-    if problem.kind is Kind.CONTROLLER_MISSING:
+    if problem.kind is ProblemKind.CONTROLLER_MISSING:
         return _controller_label(problem)
-    if problem.kind is Kind.NO_CONTROLLER:
+    if problem.kind is ProblemKind.NO_CONTROLLER:
         return _controllers_for_majority(problem)
-    return "ZooKeeper" if problem.kind is Kind.ZOOKEEPER_UNREACHABLE else "the brokers"
+    return "ZooKeeper" if problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE else "the brokers"
 
 
 def _controller_label(problem: Problem) -> str:
@@ -274,11 +280,15 @@ def _controllers_for_majority(problem: Problem) -> str:
     if not missing:
         return "the controllers"
     if needed >= len(missing):
-        return f"controller{'s' if len(missing) > 1 else ''} {listing(missing, 'and')}"
-    return f"controller {listing(missing, 'or')}" if needed == 1 else f"{needed} of {listing(missing, 'and')}"
+        return f"controller{'s' if len(missing) > 1 else ''} {join_with_conjunction(missing, 'and')}"
+    return (
+        f"controller {join_with_conjunction(missing, 'or')}"
+        if needed == 1
+        else f"{needed} of {join_with_conjunction(missing, 'and')}"
+    )
 
 
-def listing(names: Sequence[str], last: str) -> str:
+def join_with_conjunction(names: Sequence[str], last: str) -> str:
     """Join names with commas and the conjunction `last`, as in `1, 2 and 3`."""
     return f" {last} ".join(filter(None, (", ".join(names[:-1]), names[-1])))
 
@@ -293,19 +303,19 @@ def _cli_arguments(problem: Problem) -> Sequence[str]:
     """Return the ktui arguments that carry out the problem's next step, or an empty sequence if no command applies."""
     about = problem.about
     match problem.next:
-        case Act.WHY if about.group is not None:
+        case SuggestedAction.WHY if about.group is not None:
             return ("group", "why", about.group)
-        case Act.RESTART if about.connector is not None:
+        case SuggestedAction.RESTART if about.connector is not None:
             if about.connect is None:
                 return ("connector", "restart", about.connector)
             name = about.connector.removesuffix(f" at {about.connect}")
             return ("connector", "restart", name, "--kafka-connect", about.connect)
-        case Act.ELECT:
+        case SuggestedAction.ELECT:
             return ("partition", "elect", "--all-topic-partitions")
-        case Act.REASSIGN if about.topic is not None:
+        case SuggestedAction.REASSIGN if about.topic is not None:
             factor = str(problem.replication_factor)
             return ("partition", "reassign", "--topic", about.topic, "--replication-factor", factor)
-        case Act.CLEAR_THROTTLE:
+        case SuggestedAction.CLEAR_THROTTLE:
             return ("partition", "reassignments", "--clear-throttle")
         case _:
             return ()

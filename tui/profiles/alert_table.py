@@ -11,15 +11,15 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.common.secret import Secret
-from ktui.tui.profiles.secret_values import secret_of
-from ktui.tui.profiles.values import Table
+from ktui.tui.profiles.secret_values import read_secret
+from ktui.tui.profiles.values import ConfigTable
 
 NAME: Final = "alerts"
 _ALERTMANAGER_URL: Final = re.compile(r"https?://[^@?#\s]+/api/v2/alerts/?")
 _SOURCES: Final = ("env", "file", "command")
 
 
-def alert_tables(profile: Table) -> tuple[Table, ...]:
+def parse_alert_tables(profile: ConfigTable) -> tuple[ConfigTable, ...]:
     """Validate the `alerts` setting, and return one table per destination without reading any secret.
 
     Raises ConfigError if an entry is invalid.
@@ -40,8 +40,8 @@ def alert_tables(profile: Table) -> tuple[Table, ...]:
     return tuple(replace(profile, values={NAME: entry}) for entry in entries)
 
 
-def alert_addresses(tables: Iterable[Table]) -> Iterator[Secret]:
+def resolve_alert_urls(tables: Iterable[ConfigTable]) -> Iterator[Secret]:
     """Yield the URL of each alert destination, which may run a command. Raises ConfigError if a URL cannot be read."""
     for table in tables:
         entry = table.values[NAME]
-        yield Secret(entry) if isinstance(entry, str) else secret_of(table, NAME, may_ask=False)
+        yield Secret(entry) if isinstance(entry, str) else read_secret(table, NAME, may_ask=False)

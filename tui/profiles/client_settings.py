@@ -6,16 +6,21 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Final
 
-from ktui.adapters.authentication.client_properties import security_from
-from ktui.adapters.authentication.other_names import FILES, HOST_CHECK, RENAMED, join_login
+from ktui.adapters.authentication.client_properties import security_from_properties
+from ktui.adapters.authentication.other_names import (
+    FILE_PROPERTIES,
+    HOST_CHECK,
+    JAVA_NAMES,
+    merge_sasl_credentials,
+)
 from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.authentication.security import Security
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry
 from ktui.adapters.common.text_files import read_text
-from ktui.tui.profiles.places import line_of
-from ktui.tui.profiles.secret_values import SOURCES, secret_of
-from ktui.tui.profiles.values import Table
+from ktui.tui.profiles.places import find_setting_line
+from ktui.tui.profiles.secret_values import SOURCES, read_secret
+from ktui.tui.profiles.values import ConfigTable
 
 SECRETS: Final = frozenset({
     "sasl.password", "sasl.jaas.config", "ssl.key.password", "ssl.keystore.password", "ssl.keystore.key",
@@ -28,7 +33,9 @@ _MAX_DOTS: Final = 8
 _CRL_LOCATION: Final = "ssl.crl.location"
 
 
-def client_security(table: Table, *, takes_inline_secrets: bool, may_ask: bool = True) -> Security:
+def parse_client_security(
+    table: ConfigTable, *, takes_inline_secrets: bool, may_ask: bool = True
+) -> Security:
     """Build the TLS and SASL settings from a `client` table, resolving its secrets.
 
     Raises ConfigError with the file, line and setting. The message never contains a secret.
@@ -40,21 +47,21 @@ def client_security(table: Table, *, takes_inline_secrets: bool, may_ask: bool =
         if name == _CRL_LOCATION:
             raise table.error(name, "ktui does not check certificate revocation. Remove this line")
         value = _resolve_value(table, name, may_ask)
-        java_name = RENAMED.get(name) or FILES.get(name) or name
-        entries[java_name] = PropertyEntry(value, line_of(table.text, (*table.path, name)) or 0)
+        java_name = JAVA_NAMES.get(name) or FILE_PROPERTIES.get(name) or name
+        entries[java_name] = PropertyEntry(value, find_setting_line(table.text, (*table.path, name)) or 0)
         if name == "ssl.ca.location":
             entries["ssl.truststore.type"] = PropertyEntry("PEM", entries[java_name].line)
-    join_login(entries, table.error)
-    return security_from(PropertyValues(entries, table.file))
+    merge_sasl_credentials(entries, table.error)
+    return security_from_properties(PropertyValues(entries, table.file))
 
 
-def secret_sources(table: Table) -> set[str]:
+def secret_sources(table: ConfigTable) -> set[str]:
     """Return the kinds of secret source that the table uses: env, file, command or prompt."""
     values = with_dotted_names(table).values.values()
     return {kind for value in values if isinstance(value, dict) for kind in value}
 
 
-def with_dotted_names(table: Table) -> Table:
+def with_dotted_names(table: ConfigTable) -> ConfigTable:
     """Return the table with its nested tables flattened into dotted property names.
 
     TOML parses an unquoted `security.protocol = …` as a nested table, but users mean one name.
@@ -73,7 +80,7 @@ def _flatten(prefix: str, values: Mapping[str, Any]) -> Iterator[tuple[str, Any]
             yield name, value
 
 
-def _reject_inline_secret(table: Table, name: str, takes_inline_secrets: bool) -> None:
+def _reject_inline_secret(table: ConfigTable, name: str, takes_inline_secrets: bool) -> None:
     """Raise ConfigError if a secret is written directly in the file and `inline_secrets` is off."""
     if name in SECRETS and isinstance(table.values[name], str) and not takes_inline_secrets:
         raise table.error(
@@ -84,15 +91,15 @@ def _reject_inline_secret(table: Table, name: str, takes_inline_secrets: bool) -
         )
 
 
-def _resolve_value(table: Table, name: str, may_ask: bool) -> str:
+def _resolve_value(table: ConfigTable, name: str, may_ask: bool) -> str:
     """Return a setting as the text of a Java property, resolving secret sources, file contents and relative paths."""
     value = table.values[name]
     if isinstance(value, dict):
-        return secret_of(table, name, may_ask=may_ask).reveal()
+        return read_secret(table, name, may_ask=may_ask).reveal()
     if not isinstance(value, str | bool | int):
         raise table.error(name, "must be a string, a number or a boolean")
     text = str(value).lower() if isinstance(value, bool) else str(value)
-    if name in FILES:
+    if name in FILE_PROPERTIES:
         return _read_referenced_file(table, name, text)
     normalize = _NORMALIZERS.get(name)
     if normalize is not None:
@@ -102,7 +109,7 @@ def _resolve_value(table: Table, name: str, may_ask: bool) -> str:
     return text
 
 
-def _read_referenced_file(table: Table, name: str, text: str) -> str:
+def _read_referenced_file(table: ConfigTable, name: str, text: str) -> str:
     """Return the text of the file that a setting names. Raises ConfigError if it cannot be read."""
     try:
         return read_text(table.resolve_path(text), otherwise="latin-1")

@@ -17,13 +17,13 @@ from typing import Final
 import platformdirs
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.text_files import quote_complaint, read_text
+from ktui.adapters.common.text_files import read_text, typographic_quote_message
 from ktui.frozen import frozen
 from ktui.tui.actions.commands import BY_NAME
-from ktui.tui.profiles.key_names import key_name
-from ktui.tui.profiles.profile import Profile, profile_of
+from ktui.tui.profiles.key_names import normalize_key_name
+from ktui.tui.profiles.profile import Profile, parse_profile
 from ktui.tui.profiles.secret_values import is_open_to_others
-from ktui.tui.profiles.values import Table
+from ktui.tui.profiles.values import ConfigTable
 
 SETTINGS: Final = ("theme", "ascii", "utc", "recordings", "inline_secrets", "keys", "profiles")
 COMMAND_ALIASES: Final = {
@@ -106,7 +106,7 @@ def _parse_config(text: str, file: Path) -> Config:
         raise ConfigError(f"{file}: {error}{_typographic_quote_hint(text, str(error))}") from None
     except RecursionError:
         raise ConfigError(f"{file}: lists or tables are nested too deeply") from None
-    table = Table(values, (), str(file), text)
+    table = ConfigTable(values, (), str(file), text)
     table.reject_unknown(SETTINGS)
     takes_inline_secrets = bool(table.get_bool("inline_secrets"))
     if takes_inline_secrets and is_open_to_others(file):
@@ -116,7 +116,7 @@ def _parse_config(text: str, file: Path) -> Config:
     profile_tables = table.get_table("profiles")
     profiles = {
         profile_table.path[-1]: replace(
-            profile_of(profile_table.path[-1], profile_table, takes_inline_secrets=takes_inline_secrets),
+            parse_profile(profile_table.path[-1], profile_table, takes_inline_secrets=takes_inline_secrets),
             reread=partial(_reload_profile, file, profile_table.path[-1]),
         )
         for profile_table in (profile_tables.tables() if profile_tables is not None else ())
@@ -141,15 +141,16 @@ def _reload_profile(file: Path, profile: str) -> Profile:
 def _typographic_quote_hint(text: str, error: str) -> str:
     """Return a hint to append to a TOML error if its line contains a typographic quote, or else an empty string."""
     match = _AT_LINE.search(error)
-    problem = quote_complaint(text.split("\n")[int(match[1]) - 1]) if match is not None else None
+    problem = typographic_quote_message(text.split("\n")[int(match[1]) - 1]) if match is not None else None
     return f"; {problem}" if problem else ""
 
 
-def _parse_keys(table: Table, name: str) -> str:
+def _parse_keys(table: ConfigTable, name: str) -> str:
     """Return a command's configured keys as comma-separated Textual key names. Raises ConfigError if invalid."""
     configured = str(table.get_string(name))
     key_names = {
-        text.strip(): key_name(text) for text in ([","] if configured == "," else configured.split(","))
+        text.strip(): normalize_key_name(text)
+        for text in ([","] if configured == "," else configured.split(","))
     }
     for text, key in key_names.items():
         if key is None:
@@ -159,7 +160,7 @@ def _parse_keys(table: Table, name: str) -> str:
     return ",".join(key for key in key_names.values() if key is not None)
 
 
-def _parse_keymap(table: Table) -> Mapping[str, str]:
+def _parse_keymap(table: ConfigTable) -> Mapping[str, str]:
     """Parse the `[keys]` table into keys by command name. Raises ConfigError for unknown commands and
     conflicting keys.
     """

@@ -10,7 +10,7 @@ from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text
-from ktui.tui.profiles.places import line_of
+from ktui.tui.profiles.places import find_setting_line
 
 _EDITORS_WITH_LINE_ARGUMENT: Final = frozenset(
     {"vi", "vim", "nvim", "nano", "emacs", "emacsclient", "micro", "kak", "hx"}
@@ -24,7 +24,7 @@ def edit_profile(file: Path, name: str) -> None:
     Raises ConfigError if the editor cannot be started.
     """
     editor = os.environ.get("VISUAL", "").strip() or os.environ.get("EDITOR", "").strip() or "vi"
-    line = line_of(read_text(file), ("profiles", name))
+    line = find_setting_line(read_text(file), ("profiles", name))
     try:
         argv = shlex.split(editor)
         line_argument = [f"+{line}"] if line and Path(argv[0]).name in _EDITORS_WITH_LINE_ARGUMENT else []

@@ -19,7 +19,7 @@ _ALIASES: Final = {
 }  # fmt: skip
 
 
-def key_name(text: str) -> str | None:
+def normalize_key_name(text: str) -> str | None:
     """Return Textual's name for a key as the user wrote it, or None if there is no such key."""
     key = text.strip()
     if len(key) == 1:

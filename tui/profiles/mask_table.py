@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from typing import Final
 
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.masking import MaskRule, steps_of
-from ktui.tui.profiles.topic_patterns import patterns_in
-from ktui.tui.profiles.values import Table
+from ktui.adapters.common.masking import MaskRule, parse_mask_path
+from ktui.tui.profiles.topic_patterns import parse_topic_patterns
+from ktui.tui.profiles.values import ConfigTable
 
 _PATH: Final = re.compile(r"""(?:"[^"]*"|'[^']*'|\[[^]]*\]|[^\s,;"'[])+""")
 """One path in a list that is separated by commas, semicolons or spaces."""
@@ -20,7 +20,7 @@ _ALTERNATIVE_SEPARATORS: Final = re.compile(r"->|[/:>]")
 _ROOT_PATHS: Final = frozenset({"", "$"})
 
 
-def mask_rules(profile: Table) -> tuple[MaskRule, ...]:
+def parse_mask_rules(profile: ConfigTable) -> tuple[MaskRule, ...]:
     """Parse a profile's mask rules for values and keys. Raises ConfigError if one is invalid.
 
     Each topic pattern maps to true, which masks everything, or to a list of paths such as `.card.number`.
@@ -31,17 +31,19 @@ def mask_rules(profile: Table) -> tuple[MaskRule, ...]:
     )
 
 
-def _parse_table(profile: Table, name: str, part: RecordPart) -> Iterator[MaskRule]:
+def _parse_table(profile: ConfigTable, name: str, part: RecordPart) -> Iterator[MaskRule]:
     """Yield a rule for each topic pattern and field path in one mask table."""
     table = profile.get_table(name)
     for topics, setting in table.values.items() if table is not None else ():
         assert table is not None
         fields = _parse_paths(table, topics, setting, part)
-        for topic in patterns_in(table, topics, topics):
+        for topic in parse_topic_patterns(table, topics, topics):
             yield from (MaskRule(topic, field, part) for field in fields)
 
 
-def _parse_paths(table: Table, topics: str, setting: object, part: RecordPart) -> tuple[str | None, ...]:
+def _parse_paths(
+    table: ConfigTable, topics: str, setting: object, part: RecordPart
+) -> tuple[str | None, ...]:
     """Return the field paths of one mask setting, in which None stands for the whole value.
 
     Every plausible interpretation of a path is included, because masking too much does no harm.
@@ -73,7 +75,7 @@ def _parse_paths(table: Table, topics: str, setting: object, part: RecordPart) -
 
 def _valid_variants(path: str, part: RecordPart) -> list[str | None]:
     """Return the interpretations of a path that can be parsed. None stands for the whole value."""
-    variants = [variant for variant in _path_variants(path, part) if steps_of(variant) is not None]
+    variants = [variant for variant in _path_variants(path, part) if parse_mask_path(variant) is not None]
     return [None if variant.strip(".") in _ROOT_PATHS else variant for variant in variants]
 
 

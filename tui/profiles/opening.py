@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING
 from ktui.adapters.client.connections.config import ConnectionConfig
 
 if TYPE_CHECKING:
-    from ktui.adapters.routes.route import Route
+    from ktui.adapters.routes.route import Tunnel
     from ktui.tui.profiles.profile import Profile
 
 
-def profile_target(profile: Profile) -> ConnectionConfig:
+def profile_connection_config(profile: Profile) -> ConnectionConfig:
     """Build a profile's connection settings. Reading its secrets may run a command or prompt on the terminal.
 
     Raises ConfigError if a setting or secret is unusable.
@@ -24,7 +24,7 @@ def profile_target(profile: Profile) -> ConnectionConfig:
         command_config=profile.command_config,
         controller_command_config=profile.controller_command_config,
         zk_config=profile.zk_config,
-        via=route_of(profile.via),
+        via=parse_optional_tunnel(profile.via),
         places=profile.places,
         security=profile.security(),
         controller_security=profile.controller_security(),
@@ -47,19 +47,19 @@ def profile_target(profile: Profile) -> ConnectionConfig:
     )
 
 
-def unattended_target(profile: Profile) -> ConnectionConfig:
+def unattended_connection_config(profile: Profile) -> ConnectionConfig:
     """Build a profile's connection settings without prompting the user, now or later.
 
     A secret command may take 30 seconds, so use a thread per profile when opening many. Raises
     PromptRequiredError if a secret needs user input, and ConfigError for other problems.
     """
-    target = profile_target(replace(profile, may_ask=False))
+    target = profile_connection_config(replace(profile, may_ask=False))
     if target.via is not None:
         target.via.disable_prompts()
     return target
 
 
-def route_of(text: str | None) -> Route | None:
+def parse_optional_tunnel(text: str | None) -> Tunnel | None:
     """Parse a `--via` value into a tunnel, or return None if it is empty. Raises ConfigError if it is invalid."""
     if not text:
         return None

@@ -13,7 +13,7 @@ _SECTION: Final = re.compile(r"\s*\[{1,2}(?P<name>[^\[\]#]+)\]{1,2}\s*(?:#.*)?$"
 _KEY: Final = re.compile(r"""\s*(?P<key>(?:[\w.\- ]|"[^"]*"|'[^']*')+?)\s*=""")
 
 
-def line_of(text: str, path: Path) -> int | None:
+def find_setting_line(text: str, path: Path) -> int | None:
     """Return the 1-based line on which a setting or its nearest enclosing table begins, or None if it is not found."""
     target = _join_path(path)  # A dotted name compares the same with or without quotes.
     best: tuple[int, int] | None = None

@@ -7,17 +7,17 @@ from fnmatch import fnmatchcase
 from typing import Final
 
 from ktui.adapters.alerts.model import BLIND
-from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
-from ktui.adapters.problems.model import Kind
-from ktui.tui.profiles.values import Table
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.profiles.values import ConfigTable
 
 SETTINGS: Final = ("groups", "ignore")
-_KINDS: Final = (*Kind, BLIND)
+_KINDS: Final = (*ProblemKind, BLIND)
 _MIN_TIME_LAG_S: Final = 300.0
 """The time lag below which no group is reported as lagging."""
 
 
-def own_limits(profile: Table) -> OwnLimits:
+def parse_problem_limits(profile: ConfigTable) -> ProblemLimits:
     """Parse a profile's lag thresholds and ignored problems. Raises ConfigError if a setting is invalid."""
     table = profile.get_table("problems")
     if table is None:
@@ -32,18 +32,18 @@ def own_limits(profile: Table) -> OwnLimits:
     ignored = table.get_strings("ignore")
     for pattern in ignored:
         _validate_ignore_pattern(table, pattern)
-    return OwnLimits(thresholds, ignored)
+    return ProblemLimits(thresholds, ignored)
 
 
-def _parse_lag_threshold(groups: Table, pattern: str) -> float:
+def _parse_lag_threshold(groups: ConfigTable, pattern: str) -> float:
     """Return the time lag threshold for a group pattern, in seconds. Raises ConfigError if it is invalid or
     below 5 minutes.
     """
-    from ktui.adapters.typed.durations import duration_ms
+    from ktui.adapters.typed.durations import parse_duration_ms
 
     text = groups.get_string(pattern) or ""
     try:
-        seconds = duration_ms(text) / 1000
+        seconds = parse_duration_ms(text) / 1000
     except ValueError as error:
         raise groups.error(pattern, f"{text!r} is not a valid duration: {error}") from None
     if seconds < _MIN_TIME_LAG_S:
@@ -51,7 +51,7 @@ def _parse_lag_threshold(groups: Table, pattern: str) -> float:
     return seconds
 
 
-def _validate_ignore_pattern(table: Table, pattern: str) -> None:
+def _validate_ignore_pattern(table: ConfigTable, pattern: str) -> None:
     """Raise ConfigError if an `ignore` pattern does not start with a known problem kind."""
     kind_pattern = pattern.partition(":")[0]
     if not any(fnmatchcase(kind, kind_pattern) for kind in _KINDS):

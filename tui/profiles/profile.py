@@ -10,20 +10,20 @@ from typing import Final
 
 from ktui.adapters.authentication.security import Security
 from ktui.adapters.client.connections.config import COLORS
-from ktui.adapters.common.addresses import Address, parse_addresses, parse_place
+from ktui.adapters.common.addresses import Address, parse_addresses, parse_host_port
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.web_address import WebAddress, parse_web_addresses
-from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.frozen import frozen
-from ktui.tui.profiles.alert_table import alert_tables
-from ktui.tui.profiles.client_settings import client_security, secret_sources, with_dotted_names
-from ktui.tui.profiles.mask_table import mask_rules
-from ktui.tui.profiles.problem_table import own_limits
-from ktui.tui.profiles.schema_table import schema_files
-from ktui.tui.profiles.topic_patterns import patterns_in
-from ktui.tui.profiles.values import Table
+from ktui.tui.profiles.alert_table import parse_alert_tables
+from ktui.tui.profiles.client_settings import parse_client_security, secret_sources, with_dotted_names
+from ktui.tui.profiles.mask_table import parse_mask_rules
+from ktui.tui.profiles.problem_table import parse_problem_limits
+from ktui.tui.profiles.schema_table import parse_schema_files
+from ktui.tui.profiles.topic_patterns import parse_topic_patterns
+from ktui.tui.profiles.values import ConfigTable
 
 _ADDRESS_SETTINGS: Final = ("bootstrap_servers", "bootstrap_controllers", "zookeeper")
 _FILE_SETTINGS: Final = ("command_config", "controller_command_config", "zk_config")
@@ -66,11 +66,11 @@ class Profile:
     schema_files: tuple[SchemaFile, ...] = ()
     connect: tuple[WebAddress, ...] = ()
     mask_rules: tuple[MaskRule, ...] = ()
-    limits: OwnLimits = NO_LIMITS
-    alerts: tuple[Table, ...] = field(default=(), repr=False)
+    limits: ProblemLimits = NO_LIMITS
+    alerts: tuple[ConfigTable, ...] = field(default=(), repr=False)
     """The destinations to which `ktui watch` sends alerts."""
-    client: Table | None = field(default=None, repr=False)
-    controller_client: Table | None = field(default=None, repr=False)
+    client: ConfigTable | None = field(default=None, repr=False)
+    controller_client: ConfigTable | None = field(default=None, repr=False)
     is_in_all_clusters: bool = True
     """True if the cluster is included when all profiles are queried together."""
     takes_inline_secrets: bool = False
@@ -97,10 +97,10 @@ class Profile:
 
     def _load_security(self, name: str) -> Security | None:
         """Build the security settings from the named table, and make them reloadable unless they need a prompt."""
-        table: Table | None = getattr(self, name)
+        table: ConfigTable | None = getattr(self, name)
         if table is None:
             return None
-        security = client_security(
+        security = parse_client_security(
             table, takes_inline_secrets=self.takes_inline_secrets, may_ask=self.may_ask
         )
         sources = secret_sources(table)
@@ -122,7 +122,7 @@ def _reload_security(load_profile: Callable[[], Profile], name: str, may_ask: bo
     return security
 
 
-def profile_of(name: str, table: Table, *, takes_inline_secrets: bool) -> Profile:
+def parse_profile(name: str, table: ConfigTable, *, takes_inline_secrets: bool) -> Profile:
     """Parse and validate a profile's table. Raises ConfigError with the file, line, setting and reason."""
     for key, value in table.values.items():
         if isinstance(value, dict) and not get_close_matches(key, SETTINGS):
@@ -150,11 +150,11 @@ def profile_of(name: str, table: Table, *, takes_inline_secrets: bool) -> Profil
         traffic_bytes_per_s=table.get_size("traffic_bytes_per_s", _MIN_TRAFFIC_BYTES_PER_S),
         metrics_urls=_parse_metrics_urls(table),
         schema_registry=_parse_registry_url(table),
-        schema_files=schema_files(table),
+        schema_files=parse_schema_files(table),
         connect=_parse_connect_urls(table),
-        mask_rules=mask_rules(table),
-        limits=own_limits(table),
-        alerts=alert_tables(table),
+        mask_rules=parse_mask_rules(table),
+        limits=parse_problem_limits(table),
+        alerts=parse_alert_tables(table),
         is_in_all_clusters=table.get_bool("all_clusters") is not False,
         client=table.get_table("client"),
         controller_client=table.get_table("controller_client"),
@@ -164,7 +164,7 @@ def profile_of(name: str, table: Table, *, takes_inline_secrets: bool) -> Profil
     return profile
 
 
-def _validate_combinations(table: Table) -> None:
+def _validate_combinations(table: ConfigTable) -> None:
     """Raise ConfigError if a profile has no cluster address, or has settings that exclude each other."""
     if not any(table.values.get(name) for name in _ADDRESS_SETTINGS):
         raise table.error("", f"no cluster address. Set one of {', '.join(_ADDRESS_SETTINGS)}")
@@ -177,7 +177,7 @@ def _validate_combinations(table: Table) -> None:
             raise table.error(second, f"cannot be combined with {first}. Remove one of the two")
 
 
-def _parse_address_list(table: Table, name: str) -> tuple[Address, ...]:
+def _parse_address_list(table: ConfigTable, name: str) -> tuple[Address, ...]:
     """Parse a setting that holds HOST:PORT addresses."""
     listed = table.get_strings(name)
     try:
@@ -186,13 +186,15 @@ def _parse_address_list(table: Table, name: str) -> tuple[Address, ...]:
         raise table.error(name, str(error).removeprefix(f"{name}: ")) from None
 
 
-def _parse_protected_topics(table: Table) -> tuple[str, ...]:
+def _parse_protected_topics(table: ConfigTable) -> tuple[str, ...]:
     """Return the topic patterns in the `protected_topics` setting."""
     name = "protected_topics"
-    return tuple(pattern for text in table.get_strings(name) for pattern in patterns_in(table, name, text))
+    return tuple(
+        pattern for text in table.get_strings(name) for pattern in parse_topic_patterns(table, name, text)
+    )
 
 
-def _parse_color(table: Table) -> str | None:
+def _parse_color(table: ConfigTable) -> str | None:
     """Return the badge colour, or None if it is not set. Raises ConfigError if it is unknown."""
     color = (table.get_string("color") or "").lower() or None
     if color is not None and color not in COLORS:
@@ -200,26 +202,26 @@ def _parse_color(table: Table) -> str | None:
     return color
 
 
-def _parse_file_path(table: Table, name: str) -> str | None:
+def _parse_file_path(table: ConfigTable, name: str) -> str | None:
     """Return a path setting resolved against the configuration file's directory, or None if it is not set."""
     text = table.get_string(name)
     return None if text is None else str(table.resolve_path(text))
 
 
-def _parse_registry_url(table: Table) -> str | None:
+def _parse_registry_url(table: ConfigTable) -> str | None:
     """Return the validated `schema_registry` URL, or None if it is not set."""
     url = table.get_string("schema_registry")
     if url is None:
         return None
-    from ktui.adapters.records.decoding.schemas import checked_address
+    from ktui.adapters.records.decoding.schemas import validate_registry_url
 
     try:
-        return checked_address(url)
+        return validate_registry_url(url)
     except ConfigError as error:
         raise table.error("schema_registry", str(error)) from None
 
 
-def _parse_connect_urls(table: Table) -> tuple[WebAddress, ...]:
+def _parse_connect_urls(table: ConfigTable) -> tuple[WebAddress, ...]:
     """Return the addresses of the Connect workers in the `kafka_connect` setting."""
     urls = table.get_strings("kafka_connect")
     try:
@@ -228,7 +230,7 @@ def _parse_connect_urls(table: Table) -> tuple[WebAddress, ...]:
         raise table.error("kafka_connect", str(error)) from None
 
 
-def _parse_via_setting(table: Table) -> str | None:
+def _parse_via_setting(table: ConfigTable) -> str | None:
     """Validate the `via` setting and return its text, or None if it is not set."""
     text = table.get_string("via")
     if text is None:
@@ -242,7 +244,7 @@ def _parse_via_setting(table: Table) -> str | None:
     return text
 
 
-def _parse_address_overrides(table: Table) -> Mapping[str, tuple[str, int | None]]:
+def _parse_address_overrides(table: ConfigTable) -> Mapping[str, tuple[str, int | None]]:
     """Parse the `addresses` table, which maps advertised broker addresses to the ones to connect to."""
     overrides_table = table.get_table("addresses")
     overrides: dict[str, tuple[str, int | None]] = {}
@@ -250,7 +252,7 @@ def _parse_address_overrides(table: Table) -> Mapping[str, tuple[str, int | None
         assert overrides_table is not None
         value = str(overrides_table.get_string(name))
         try:
-            advertised, replacement = (parse_place(text, name) for text in (name, value))
+            advertised, replacement = (parse_host_port(text, name) for text in (name, value))
         except ConfigError as error:
             raise overrides_table.error(name, str(error).removeprefix(f"{name}: ")) from None
         host, port = advertised
@@ -258,7 +260,7 @@ def _parse_address_overrides(table: Table) -> Mapping[str, tuple[str, int | None
     return overrides
 
 
-def _parse_metrics_urls(table: Table) -> Mapping[int, str]:
+def _parse_metrics_urls(table: ConfigTable) -> Mapping[int, str]:
     """Parse the `metrics` table into a metrics URL for each broker ID."""
     urls = table.get_table("metrics")
     if urls is None:

@@ -39,7 +39,7 @@ _MULTILINE_ENDS: Final = {
 """The pattern that ends a multi-line value, by its opening delimiter."""
 
 
-def redacted(text: str) -> str:
+def redact_config(text: str) -> str:
     """Return the text of `config.toml` with its secret values replaced by `***`.
 
     The source of a secret stays visible, unless it is a command.

@@ -7,14 +7,14 @@ from typing import Final
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.schema_file import SchemaFile
-from ktui.tui.profiles.topic_patterns import patterns_in
-from ktui.tui.profiles.values import Table
+from ktui.tui.profiles.topic_patterns import parse_topic_patterns
+from ktui.tui.profiles.values import ConfigTable
 
 _MESSAGE_SEPARATOR: Final = "#"
 """The separator between a file name and the name of a Protobuf message."""
 
 
-def schema_files(profile: Table) -> tuple[SchemaFile, ...]:
+def parse_schema_files(profile: ConfigTable) -> tuple[SchemaFile, ...]:
     """Return the schema files that a profile assigns to topic patterns, such as `order.avsc` or `shop.proto#Order`.
 
     The files themselves are read only when they are needed. Raises ConfigError if an entry is invalid.
@@ -25,7 +25,7 @@ def schema_files(profile: Table) -> tuple[SchemaFile, ...]:
     )
 
 
-def _parse_table(profile: Table, name: str, part: RecordPart) -> Iterator[SchemaFile]:
+def _parse_table(profile: ConfigTable, name: str, part: RecordPart) -> Iterator[SchemaFile]:
     """Yield a `SchemaFile` for each topic pattern in one schema table."""
     table = profile.get_table(name)
     for topics in table.values if table is not None else ():
@@ -34,5 +34,5 @@ def _parse_table(profile: Table, name: str, part: RecordPart) -> Iterator[Schema
         if not path.strip():
             raise table.error(topics, "the file name is missing")
         resolved_path = str(table.resolve_path(path.strip()))
-        for topic in patterns_in(table, topics, topics):
+        for topic in parse_topic_patterns(table, topics, topics):
             yield SchemaFile(topic, resolved_path, message.strip() or None, part)

@@ -15,18 +15,18 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.common.errors import ConfigError, NeedsLogin
+from ktui.adapters.common.errors import ConfigError, PromptRequiredError
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.common.text_files import read_text, text_of
-from ktui.tui.profiles.values import Table
+from ktui.adapters.common.text_files import decode_text_file, read_text
+from ktui.tui.profiles.values import ConfigTable
 
 SOURCES: Final = ("env", "file", "command", "prompt")
-OTHERS: Final = stat.S_IRWXG | stat.S_IRWXO
+GROUP_AND_WORLD_MODE: Final = stat.S_IRWXG | stat.S_IRWXO
 _COMMAND_TIMEOUT_S: Final = 30.0
 _MAX_SECRET_BYTES: Final = 1 << 16
 
 
-def secret_of(table: Table, name: str, *, may_ask: bool = True) -> Secret:
+def read_secret(table: ConfigTable, name: str, *, may_ask: bool = True) -> Secret:
     """Read the secret that a setting refers to with `{env = …}`, `{file = …}`, `{command = …}` or `{prompt = …}`.
 
     Raises ConfigError if it is unreadable or empty, and PromptRequiredError if it needs user input while
@@ -47,17 +47,17 @@ def secret_of(table: Table, name: str, *, may_ask: bool = True) -> Secret:
 
 def is_open_to_others(path: Path) -> bool:
     """Return whether a file grants any permission to its group or to other users."""
-    return bool(path.stat().st_mode & OTHERS)
+    return bool(path.stat().st_mode & GROUP_AND_WORLD_MODE)
 
 
-def _read_from_environment(table: Table, name: str, value: Any) -> str:
+def _read_from_environment(table: ConfigTable, name: str, value: Any) -> str:
     """Return a secret from an environment variable. Raises ConfigError if the variable is not set."""
     if not isinstance(value, str) or value not in os.environ:
         raise table.error(name, f"the environment variable {value} is not set")
     return os.environ[value].removeprefix("\ufeff").strip("\r\n")  # $(cat FILE) leaves a BOM and CR behind.
 
 
-def _read_from_file(table: Table, name: str, value: Any) -> str:
+def _read_from_file(table: ConfigTable, name: str, value: Any) -> str:
     """Return a secret from a file. Raises ConfigError if the file is unreadable or accessible to other users."""
     path = table.resolve_path(str(value))
     try:
@@ -71,7 +71,7 @@ def _read_from_file(table: Table, name: str, value: Any) -> str:
         raise table.error(name, str(error)) from None
 
 
-def _read_from_command(table: Table, name: str, value: Any, *, may_ask: bool = True) -> str:
+def _read_from_command(table: ConfigTable, name: str, value: Any, *, may_ask: bool = True) -> str:
     """Run a command and return its output as the secret. Raises ConfigError if it fails or times out."""
     try:
         argv = shlex.split(value) if isinstance(value, str) else value
@@ -98,12 +98,12 @@ def _read_from_command(table: Table, name: str, value: Any, *, may_ask: bool = T
     if result.returncode != 0:
         raise make_error(name, f"{argv[0]} exited with code {result.returncode}")
     try:
-        return text_of(result.stdout, f"the output of {argv[0]}").strip("\n")
+        return decode_text_file(result.stdout, f"the output of {argv[0]}").strip("\n")
     except ConfigError as error:
         raise table.error(name, str(error)) from None
 
 
-def _read_from_prompt(table: Table, name: str, value: Any) -> str:
+def _read_from_prompt(table: ConfigTable, name: str, value: Any) -> str:
     """Prompt for a secret on the terminal. Raises ConfigError if there is no terminal or the user cancels."""
     if not sys.stdin.isatty():
         raise table.error(
@@ -116,23 +116,23 @@ def _read_from_prompt(table: Table, name: str, value: Any) -> str:
         raise ConfigError("no secret was entered") from None
 
 
-def _reject_prompt(table: Table, name: str, value: Any) -> str:
+def _reject_prompt(table: ConfigTable, name: str, value: Any) -> str:
     """Raise PromptRequiredError. This replaces the prompt when the user may not be asked."""
     raise _prompt_required_error(table, name, "must be entered at a prompt")
 
 
-def _prompt_required_error(table: Table, name: str, reason: str) -> ConfigError:
+def _prompt_required_error(table: ConfigTable, name: str, reason: str) -> ConfigError:
     """Build the error for a secret that cannot be read without user input."""
-    return NeedsLogin(f"{name}: {reason}")
+    return PromptRequiredError(f"{name}: {reason}")
 
 
-_READERS: Final[dict[str, Callable[[Table, str, Any], str]]] = {
+_READERS: Final[dict[str, Callable[[ConfigTable, str, Any], str]]] = {
     "env": _read_from_environment,
     "file": _read_from_file,
     "command": _read_from_command,
     "prompt": _read_from_prompt,
 }
-_UNATTENDED_READERS: Final[dict[str, Callable[[Table, str, Any], str]]] = {
+_UNATTENDED_READERS: Final[dict[str, Callable[[ConfigTable, str, Any], str]]] = {
     **_READERS,
     "command": partial(_read_from_command, may_ask=False),
     "prompt": _reject_prompt,

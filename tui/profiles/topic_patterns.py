@@ -5,14 +5,14 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui.tui.profiles.values import Table
+from ktui.tui.profiles.values import ConfigTable
 
 _SEPARATORS: Final = re.compile(r"[\s,;]+")
 """The separators between patterns. A topic name cannot contain any of them."""
 _PATTERN: Final = re.compile(r"[A-Za-z0-9._*?-]+")
 
 
-def patterns_in(table: Table, name: str, text: str) -> tuple[str, ...]:
+def parse_topic_patterns(table: ConfigTable, name: str, text: str) -> tuple[str, ...]:
     """Split text into topic patterns at commas, semicolons and spaces.
 
     Raises ConfigError if there is no pattern, or if a pattern cannot match any topic.
@@ -28,7 +28,7 @@ def patterns_in(table: Table, name: str, text: str) -> tuple[str, ...]:
     return patterns
 
 
-def hint_of(pattern: str) -> str | None:
+def regex_pattern_hint(pattern: str) -> str | None:
     """Return a warning if a wildcard pattern ends in `.*` and so looks like a regular expression, or else None."""
     stem = pattern.removesuffix(".*")
     if stem == pattern or not stem:

@@ -12,7 +12,7 @@ from typing import Any
 from ktui.adapters.common.errors import ConfigError
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
-from ktui.tui.profiles.places import line_of
+from ktui.tui.profiles.places import find_setting_line
 
 
 @method_aliases(
@@ -26,7 +26,7 @@ from ktui.tui.profiles.places import line_of
     texts_of="get_strings",
 )
 @frozen
-class Table:
+class ConfigTable:
     """One table of `config.toml`, with typed accessors. `path` is its key path, and `text` is the whole file's text."""
 
     values: Mapping[str, Any]
@@ -37,7 +37,7 @@ class Table:
     def error(self, name: str, reason: str) -> ConfigError:
         """Build a ConfigError that names the file, the line and a setting of this table."""
         path = (*self.path, name) if name else self.path
-        line = line_of(self.text, path)
+        line = find_setting_line(self.text, path)
         where = f"line {line}: " if line else ""
         return ConfigError(f"{self.file}: {where}{'.'.join(path)}: {reason}")
 
@@ -80,10 +80,10 @@ class Table:
         """
         value = self.values.get(name)
         if isinstance(value, str):
-            from ktui.adapters.typed.sizes import size_bytes
+            from ktui.adapters.typed.sizes import parse_size_bytes
 
             with suppress(ValueError):
-                value = size_bytes(value)
+                value = parse_size_bytes(value)
         if value is not None and (not isinstance(value, int) or isinstance(value, bool) or value < least):
             raise self.error(
                 name, f'must be at least {least} bytes, written as a whole number or a size such as "200k"'
@@ -100,16 +100,16 @@ class Table:
             raise self.error(name, "must be a list of strings")
         return tuple(item.strip() for item in items)
 
-    def get_table(self, name: str) -> Table | None:
+    def get_table(self, name: str) -> ConfigTable | None:
         """Return a nested table, or None if it is absent. Raises ConfigError if the setting is not a table."""
         value = self.values.get(name)
         if value is None:
             return None
         if not isinstance(value, dict):
             raise self.error(name, "must be a table")
-        return Table(value, (*self.path, name), self.file, self.text)
+        return ConfigTable(value, (*self.path, name), self.file, self.text)
 
-    def tables(self) -> Iterator[Table]:
+    def tables(self) -> Iterator[ConfigTable]:
         """Yield each nested table. Raises ConfigError if this table contains anything else."""
         for name in self.values:
             table = self.get_table(name)

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.text_files import is_utf_16, read_data, text_of
+from ktui.adapters.common.text_files import decode_text_file, is_utf_16, read_bytes
 
 _BARE_KEY: Final = re.compile(r"[A-Za-z0-9_-]+")
 
@@ -25,13 +25,13 @@ def add_profile(file: Path, name: str, settings: Mapping[str, Any]) -> None:
     """
     try:
         file.parent.mkdir(parents=True, mode=0o700, exist_ok=True)
-        before = read_data(file) if file.exists() else b""
+        before = read_bytes(file) if file.exists() else b""
         if is_utf_16(before):
-            before = text_of(before, str(file)).encode()
+            before = decode_text_file(before, str(file)).encode()
         newline = "\r\n" if b"\r\n" in before else "\n"
         new = ("\n" if before and not before.endswith(b"\n") else "") + _format_profile(name, settings)
         after = before + new.replace("\n", newline).encode()
-        tomllib.loads(text_of(after, str(file)))
+        tomllib.loads(decode_text_file(after, str(file)))
         _write_atomically(file, after)
     except (OSError, ValueError, RecursionError) as error:
         reason = getattr(error, "strerror", None) or str(error)

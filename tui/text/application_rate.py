@@ -6,13 +6,13 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.topic_names import INTERNAL_TOPICS
 from ktui.adapters.rates.keys import CLUSTER
-from ktui.adapters.rates.view import Point, RatesView
+from ktui.adapters.rates.view import RatePoint, RatesSnapshot
 
 _ROUNDING_TOLERANCE: Final = 0.05
 """The rate below which the difference between two sums is treated as rounding error."""
 
 
-class Written(NamedTuple):
+class ProduceRates(NamedTuple):
     """The cluster's messages per second, split into application topics and internal topics."""
 
     by_applications: float | None
@@ -20,14 +20,14 @@ class Written(NamedTuple):
     internal: float
 
 
-def written(rates: RatesView) -> Written:
+def split_produce_rate(rates: RatesSnapshot) -> ProduceRates:
     """Split the cluster's current message rate into application traffic and internal traffic."""
     total = rates.per_s(CLUSTER)
     internal = sum(rates.per_s(name) or 0.0 for name in INTERNAL_TOPICS)
-    return Written(None if total is None else _subtract_internal(total, internal), internal)
+    return ProduceRates(None if total is None else _subtract_internal(total, internal), internal)
 
 
-def application_history(rates: RatesView, span_s: float) -> tuple[Point, ...]:
+def application_history(rates: RatesSnapshot, span_s: float) -> tuple[RatePoint, ...]:
     """Return the cluster's message rate history over `span_s` seconds, excluding internal topics."""
     internal: dict[float, float] = {}
     for name in INTERNAL_TOPICS:
@@ -35,7 +35,9 @@ def application_history(rates: RatesView, span_s: float) -> tuple[Point, ...]:
             if value:
                 internal[timestamp] = internal.get(timestamp, 0.0) + value
     return tuple(
-        Point(timestamp, None if value is None else _subtract_internal(value, internal.get(timestamp, 0.0)))
+        RatePoint(
+            timestamp, None if value is None else _subtract_internal(value, internal.get(timestamp, 0.0))
+        )
         for timestamp, value in rates.history(CLUSTER, span_s)
     )
 

@@ -10,13 +10,13 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.rates.keys import CLUSTER, Key
-from ktui.adapters.rates.view import Point, RatesView
-from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineView
+from ktui.adapters.rates.keys import CLUSTER, RateKey
+from ktui.adapters.rates.view import RatePoint, RatesSnapshot
+from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.frozen import frozen
-from ktui.tui.text.chart_marks import happenings
+from ktui.tui.text.chart_marks import timeline_markers
 from ktui.tui.text.formats import rate
-from ktui.tui.text.rates_help import left_out_words
+from ktui.tui.text.rates_help import history_limit_warning
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.charts.chart_axes import short_number
 from ktui.widgets.charts.chart_data import ChartData, ChartSeries
@@ -27,7 +27,7 @@ for the cluster.
 """
 
 
-class Measure(StrEnum):
+class ThroughputMeasure(StrEnum):
     """The quantity that a throughput chart plots: messages or bytes."""
 
     MESSAGES = "messages"
@@ -48,33 +48,33 @@ SPANS: Final = (
     ChartSpan(3_600, "1 h", 30.0),
     ChartSpan(86_400, "1 day", 900.0),
 )
-MEAN_S: Final = 10.0
-PARTS: Final = 5
+AVERAGE_WINDOW_S: Final = 10.0
+MAX_BREAKDOWN_SERIES: Final = 5
 """The maximum number of partitions or brokers drawn next to their total."""
-NAMED: Final = 8
+MAX_NAMED_SERIES: Final = 8
 """The maximum number of explicitly named topics and partitions that are drawn."""
-TITLE_NAMES: Final = 3
-UNIT: Final = {Measure.MESSAGES: "msg/s", Measure.BYTES: "bytes/s est."}
+MAX_TITLE_NAMES: Final = 3
+UNIT: Final = {ThroughputMeasure.MESSAGES: "msg/s", ThroughputMeasure.BYTES: "bytes/s est."}
 ESTIMATE: Final = "estimated from the current average record size"
 
 
 @frozen
-class ChartQuestion:
+class ChartQuery:
     """The parameters of a throughput chart: subject, measure, time span and time zone."""
 
     subject: ChartSubject
-    measure: Measure = Measure.MESSAGES
+    measure: ThroughputMeasure = ThroughputMeasure.MESSAGES
     span: ChartSpan = SPANS[0]
     zone: tzinfo | None = None
 
 
-def subject_of(topics: Iterable[str], partitions: Mapping[str, Iterable[int]]) -> ChartSubject:
+def make_chart_subject(topics: Iterable[str], partitions: Mapping[str, Iterable[int]]) -> ChartSubject:
     """Build a chart subject from the given partitions or, if there are none, from the topics."""
     names = [f"{name}:{index}" for name, indexes in partitions.items() for index in indexes]
     return " ".join(names or topics) or None
 
 
-def named(subject: ChartSubject) -> tuple[str | tuple[str, int], ...]:
+def parse_chart_subject(subject: ChartSubject) -> tuple[str | tuple[str, int], ...]:
     """Return the distinct topic names and `(topic, partition)` pairs in a chart subject."""
     return tuple(map(_parse_series_key, dict.fromkeys(subject.split()))) if isinstance(subject, str) else ()
 
@@ -85,19 +85,21 @@ def _parse_series_key(word: str) -> str | tuple[str, int]:
     return (name, int(index)) if name and index.isascii() and index.isdigit() else word
 
 
-def names_of(subject: ChartSubject) -> tuple[str, ...]:
+def subject_topics(subject: ChartSubject) -> tuple[str, ...]:
     """Return the distinct topics in a chart subject, including the topics of its partitions."""
-    return tuple(dict.fromkeys(key if isinstance(key, str) else key[0] for key in named(subject)))
+    return tuple(
+        dict.fromkeys(key if isinstance(key, str) else key[0] for key in parse_chart_subject(subject))
+    )
 
 
-def title_of(subject: ChartSubject) -> str:
+def subject_title(subject: ChartSubject) -> str:
     """Return a short title for a chart subject, such as `broker 2` or `5 partitions of orders`."""
     if subject is None:
         return "cluster"
     if isinstance(subject, int):
         return f"broker {subject}"
-    keys, names = named(subject), names_of(subject)
-    if len(keys) <= TITLE_NAMES:
+    keys, names = parse_chart_subject(subject), subject_topics(subject)
+    if len(keys) <= MAX_TITLE_NAMES:
         return " ".join(map(_full_series_name, keys))
     if len(names) == 1:
         return f"{len(keys)} partitions of {safe(names[0])}"
@@ -105,21 +107,25 @@ def title_of(subject: ChartSubject) -> str:
 
 
 def chart_data(
-    question: ChartQuestion,
-    rates: RatesView,
+    question: ChartQuery,
+    rates: RatesSnapshot,
     snapshot: ClusterSnapshot,
     now: float,
-    timeline: TimelineView = EMPTY_TIMELINE,
+    timeline: TimelineSnapshot = EMPTY_TIMELINE,
 ) -> ChartData:
     """Build the throughput chart for a query, over the span that ends at `now`.
 
     A single topic is drawn with its busiest partitions, and the cluster with its busiest brokers.
     """
     main_keys = _main_series_keys(question.subject)
-    shown = main_keys if len(main_keys) <= NAMED else _busiest_keys(main_keys, rates, question.span, NAMED)
+    shown = (
+        main_keys
+        if len(main_keys) <= MAX_NAMED_SERIES
+        else _busiest_keys(main_keys, rates, question.span, MAX_NAMED_SERIES)
+    )
     keys = [*shown, *_breakdown_keys(question, rates, snapshot)]
-    format_name = _short_series_name if len(names_of(question.subject)) == 1 else _full_series_name
-    is_bytes = question.measure is Measure.BYTES
+    format_name = _short_series_name if len(subject_topics(question.subject)) == 1 else _full_series_name
+    is_bytes = question.measure is ThroughputMeasure.BYTES
     series = tuple(
         _build_series(
             format_name(key),
@@ -131,14 +137,14 @@ def chart_data(
         for key in keys
     )
     end = float(int(now))
-    notes = [f"{MEAN_S:.0f}s average"] if question.span is SPANS[0] else []
+    notes = [f"{AVERAGE_WINDOW_S:.0f}s average"] if question.span is SPANS[0] else []
     notes += [ESTIMATE] if is_bytes else []
     notes += [f"the {len(shown)} busiest"] if 0 < len(shown) < len(main_keys) else []
     notes += [rates.shortened] if rates.shortened else []
-    notes += [warning] if (warning := left_out_words(rates)) else []
+    notes += [warning] if (warning := history_limit_warning(rates)) else []
     notes += [] if isinstance(question.subject, str) else ["includes internal topics"]
     return ChartData(
-        f"{'Bytes' if is_bytes else 'Messages'} per second: {title_of(question.subject)}",
+        f"{'Bytes' if is_bytes else 'Messages'} per second: {subject_title(question.subject)}",
         series,
         unit=UNIT[question.measure],
         start=end - question.span.seconds,
@@ -147,18 +153,18 @@ def chart_data(
         number=short_number if is_bytes else rate,
         note="; ".join(notes),
         empty_text=_empty_chart_message(question, rates, snapshot),
-        happened=happenings(timeline, since=end - question.span.seconds),
+        happened=timeline_markers(timeline, since=end - question.span.seconds),
     )
 
 
-def _main_series_keys(subject: ChartSubject) -> tuple[Key, ...]:
+def _main_series_keys(subject: ChartSubject) -> tuple[RateKey, ...]:
     """Return the rate keys for the subject itself, without a breakdown by partition or broker."""
     if subject is None:
         return (CLUSTER,)
-    return (subject,) if isinstance(subject, int) else named(subject)
+    return (subject,) if isinstance(subject, int) else parse_chart_subject(subject)
 
 
-def _breakdown_keys(query: ChartQuestion, rates: RatesView, snapshot: ClusterSnapshot) -> Sequence[Key]:
+def _breakdown_keys(query: ChartQuery, rates: RatesSnapshot, snapshot: ClusterSnapshot) -> Sequence[RateKey]:
     """Return the keys of the busiest brokers of the cluster, or the busiest partitions of a single topic.
 
     Partitions have only five minutes of history, so longer spans have no partition series.
@@ -166,19 +172,21 @@ def _breakdown_keys(query: ChartQuestion, rates: RatesView, snapshot: ClusterSna
     subject, span = query.subject, query.span
     if subject is None:
         return _busiest_keys((broker.id for broker in snapshot.brokers), rates, span)
-    keys = named(subject)
+    keys = parse_chart_subject(subject)
     topic = snapshot.topics.get(keys[0]) if len(keys) == 1 and isinstance(keys[0], str) else None
     if topic is None or topic.partition_count < 2 or span is not SPANS[0]:
         return ()
     return _busiest_keys(((topic.name, index) for index in range(topic.partition_count)), rates, span)
 
 
-def _busiest_keys(keys: Iterable[Key], rates: RatesView, span: ChartSpan, limit: int = PARTS) -> list[Key]:
+def _busiest_keys(
+    keys: Iterable[RateKey], rates: RatesSnapshot, span: ChartSpan, limit: int = MAX_BREAKDOWN_SERIES
+) -> list[RateKey]:
     """Return the keys with the highest average rate, in their original order.
 
     The average covers the whole span, so that lines do not keep appearing and disappearing.
     """
-    ranked: list[tuple[float, int, Key]] = []
+    ranked: list[tuple[float, int, RateKey]] = []
     for index, key in enumerate(keys):
         values = [point.value for point in rates.history(key, span.seconds) if point.value is not None]
         if values:
@@ -187,7 +195,7 @@ def _busiest_keys(keys: Iterable[Key], rates: RatesView, span: ChartSpan, limit:
     return [key for _, _, key in chosen]
 
 
-def _short_series_name(key: Key) -> str:
+def _short_series_name(key: RateKey) -> str:
     """Return the legend label for a series, with a partition abbreviated as `p3`."""
     if isinstance(key, tuple):
         return f"p{key[1]}"
@@ -196,12 +204,12 @@ def _short_series_name(key: Key) -> str:
     return safe(key) if isinstance(key, str) else "cluster"
 
 
-def _full_series_name(key: Key) -> str:
+def _full_series_name(key: RateKey) -> str:
     """Return the legend label for a series, with a partition written as `orders-3`."""
     return f"{safe(key[0])}-{key[1]}" if isinstance(key, tuple) else _short_series_name(key)
 
 
-def _average_record_size(rates: RatesView, key: Key) -> float | None:
+def _average_record_size(rates: RatesSnapshot, key: RateKey) -> float | None:
     """Return the average record size for a series, or None if unknown. A partition uses its topic's average."""
     if isinstance(key, tuple):
         return rates.record_bytes(key[0])
@@ -209,7 +217,7 @@ def _average_record_size(rates: RatesView, key: Key) -> float | None:
 
 
 def _build_series(
-    name: str, key: Key, span: ChartSpan, rates: RatesView, *, factor: float | None
+    name: str, key: RateKey, span: ChartSpan, rates: RatesSnapshot, *, factor: float | None
 ) -> ChartSeries:
     """Build a smoothed chart series from a key's rate history, multiplied by `factor`."""
     points = rates.history(key, span.seconds)
@@ -220,7 +228,7 @@ def _build_series(
     return ChartSeries(name, tuple(point.at for point in points), values, joined_s=joined_s)
 
 
-def _moving_average(points: Iterable[Point]) -> Iterator[float | None]:
+def _moving_average(points: Iterable[RatePoint]) -> Iterator[float | None]:
     """Yield the moving average of the points, because raw samples are too noisy to form a line. Gaps are preserved."""
     window: deque[tuple[float, float]] = deque()
     for point in points:
@@ -229,19 +237,19 @@ def _moving_average(points: Iterable[Point]) -> Iterator[float | None]:
             yield None
             continue
         window.append((point.at, point.value))
-        while window[0][0] <= point.at - MEAN_S:
+        while window[0][0] <= point.at - AVERAGE_WINDOW_S:
             window.popleft()
         yield sum(value for _, value in window) / len(window)
 
 
-def _empty_chart_message(query: ChartQuestion, rates: RatesView, snapshot: ClusterSnapshot) -> str:
+def _empty_chart_message(query: ChartQuery, rates: RatesSnapshot, snapshot: ClusterSnapshot) -> str:
     """Return the message that explains why a chart has no data."""
-    for name in names_of(query.subject):
+    for name in subject_topics(query.subject):
         if snapshot.is_loaded and snapshot.topics.get(name) is None:
             return f"Topic {safe(name)} does not exist in this cluster."
     if isinstance(query.subject, int) and snapshot.broker(query.subject) is None:
         return f"Broker {query.subject} was not found in this cluster."
-    if query.measure is Measure.BYTES and rates.at:
+    if query.measure is ThroughputMeasure.BYTES and rates.at:
         return "The average record size is unknown until the logs have grown for a while."
     return "No samples yet."
 

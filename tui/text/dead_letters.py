@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.dead_letters.letter import Cause
-from ktui.adapters.dead_letters.names import is_named_so
+from ktui.adapters.dead_letters.letter import FailureCause
+from ktui.adapters.dead_letters.names import has_dead_letter_name
 from ktui.tui.text.sanitise import safe
 
-NOT_TOLD: Final = "no cause in the headers"
+NO_CAUSE_IN_HEADERS: Final = "no cause in the headers"
 
 
-def exception_name(cause: Cause) -> str:
+def exception_name(cause: FailureCause) -> str:
     """Return the cause's exception class name without its package."""
     return safe((cause.exception or "").rpartition(".")[2])
 
 
-def cause_parts(cause: Cause) -> tuple[str, str]:
+def cause_parts(cause: FailureCause) -> tuple[str, str]:
     """Return the exception's short name and its message. A root cause comes first, followed by its wrapper."""
     name, message = exception_name(cause), safe(cause.message or "")
     if cause.root_exception is None:
@@ -26,16 +26,16 @@ def cause_parts(cause: Cause) -> tuple[str, str]:
     return safe(cause.root_exception.rpartition(".")[2]), " ".join(details)
 
 
-def cause_text(cause: Cause) -> str:
+def cause_text(cause: FailureCause) -> str:
     """Format a failure cause as one line, such as `DataException: no customer #`."""
-    return ": ".join(filter(None, cause_parts(cause))) or NOT_TOLD
+    return ": ".join(filter(None, cause_parts(cause))) or NO_CAUSE_IN_HEADERS
 
 
-def topic_words(topic: str, writer: str | None) -> str | None:
+def describe_dead_letter_topic(topic: str, writer: str | None) -> str | None:
     """Describe how a topic is known to hold dead letters, or return None for an ordinary topic.
 
     `writer` is the framework detected in the topic's newest records.
     """
     if writer is not None:
         return f"dead letters, written by {writer}"
-    return "dead letters, judging by the topic name" if is_named_so(topic) else None
+    return "dead letters, judging by the topic name" if has_dead_letter_name(topic) else None

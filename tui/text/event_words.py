@@ -5,81 +5,86 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui.adapters.timeline.entries import Entry, Value
+from ktui.adapters.timeline.entries import EntryValue, TimelineEntry
 from ktui.adapters.timeline.kinds import (
-    BACK,
-    OF_CONNECTORS,
-    OF_ISR,
-    OF_LEADERS,
-    OF_MOVES,
-    OF_TOPICS,
+    BROKER_UP_KINDS,
+    CONNECTOR_KINDS,
+    ISR_KINDS,
+    LEADER_KINDS,
+    REASSIGNMENT_KINDS,
+    TOPIC_KINDS,
     UNCLEAN,
-    Kind,
+    EventKind,
 )
-from ktui.adapters.timeline.story import Story
+from ktui.adapters.timeline.story import EventGroup
 from ktui.tui.text import connector_words
 from ktui.tui.text.formats import age, counted, ids
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.setting_rows import in_words
-from ktui.tui.text.times import Times
+from ktui.tui.text.setting_rows import format_config_units
+from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import Tone
 
 OBSERVED: Final = "≈"
 """The prefix for an approximate time, which is only known to lie between two polls."""
-NAMED: Final = 3
+MAX_LISTED_TOPICS: Final = 3
 """The maximum number of topics that are listed by name."""
 
-LOOKED_AT: Final = 100
+MAX_SCANNED_ENTRIES: Final = 100
 _SOURCES: Final = {"poll": "broker metadata", "zookeeper": "ZooKeeper"}
 
 _BROKER_VERBS: Final = {
-    Kind.BROKER_JOINED: "joined",
-    Kind.BROKER_LEFT: "left",
-    Kind.BROKER_RESTARTED: "restarted",
-    Kind.BROKER_FENCED: "fenced",
-    Kind.BROKER_UNFENCED: "unfenced",
-    Kind.BROKER_SHUTTING_DOWN: "shutting down",
+    EventKind.BROKER_JOINED: "joined",
+    EventKind.BROKER_LEFT: "left",
+    EventKind.BROKER_RESTARTED: "restarted",
+    EventKind.BROKER_FENCED: "fenced",
+    EventKind.BROKER_UNFENCED: "unfenced",
+    EventKind.BROKER_SHUTTING_DOWN: "shutting down",
 }
 _COUNT_LABELS: Final = {
-    Kind.UNCLEAN_ELECTION: ("UNCLEAN election", "UNCLEAN elections"),
-    Kind.POSSIBLY_UNCLEAN_ELECTION: ("possibly unclean election", "possibly unclean elections"),
-    Kind.LEADER_LOST: ("leader lost", "leaders lost"),
-    Kind.LEADER_MOVED: ("leader moved", "leaders moved"),
-    Kind.ISR_SHRANK: ("ISR shrink", "ISR shrinks"),
-    Kind.ISR_EXPANDED: ("ISR expansion", "ISR expansions"),
-    Kind.CONTROLLER_MOVED: ("controller change", "controller changes"),
-    Kind.REASSIGNMENT_STARTED: ("reassignment started", "reassignments started"),
-    Kind.REASSIGNMENT_FINISHED: ("partition reassigned", "partitions reassigned"),
-    Kind.TOPIC_CREATED: ("topic created", "topics created"),
-    Kind.TOPIC_DELETED: ("topic deleted", "topics deleted"),
-    Kind.PARTITIONS_ADDED: ("partition increase", "partition increases"),
-    Kind.CONFIG_CHANGED: ("config changed", "configs changed"),
-    Kind.ACL_CHANGED: ("ACL changed", "ACLs changed"),
-    Kind.FEATURE_CHANGED: ("feature changed", "features changed"),
+    EventKind.UNCLEAN_ELECTION: ("UNCLEAN election", "UNCLEAN elections"),
+    EventKind.POSSIBLY_UNCLEAN_ELECTION: ("possibly unclean election", "possibly unclean elections"),
+    EventKind.LEADER_LOST: ("leader lost", "leaders lost"),
+    EventKind.LEADER_MOVED: ("leader moved", "leaders moved"),
+    EventKind.ISR_SHRANK: ("ISR shrink", "ISR shrinks"),
+    EventKind.ISR_EXPANDED: ("ISR expansion", "ISR expansions"),
+    EventKind.CONTROLLER_MOVED: ("controller change", "controller changes"),
+    EventKind.REASSIGNMENT_STARTED: ("reassignment started", "reassignments started"),
+    EventKind.REASSIGNMENT_FINISHED: ("partition reassigned", "partitions reassigned"),
+    EventKind.TOPIC_CREATED: ("topic created", "topics created"),
+    EventKind.TOPIC_DELETED: ("topic deleted", "topics deleted"),
+    EventKind.PARTITIONS_ADDED: ("partition increase", "partition increases"),
+    EventKind.CONFIG_CHANGED: ("config changed", "configs changed"),
+    EventKind.ACL_CHANGED: ("ACL changed", "ACLs changed"),
+    EventKind.FEATURE_CHANGED: ("feature changed", "features changed"),
 }
 """The singular and plural label of each counted event kind, most severe first."""
 _LEADER_LABELS: Final = {
-    Kind.UNCLEAN_ELECTION: "UNCLEAN leader",
-    Kind.POSSIBLY_UNCLEAN_ELECTION: "possibly unclean leader",
+    EventKind.UNCLEAN_ELECTION: "UNCLEAN leader",
+    EventKind.POSSIBLY_UNCLEAN_ELECTION: "possibly unclean leader",
 }
-_CRITICAL_KINDS: Final = {Kind.UNCLEAN_ELECTION, Kind.LEADER_LOST, Kind.QUORUM_LOST, Kind.CONNECTOR_FAILED}
+_CRITICAL_KINDS: Final = {
+    EventKind.UNCLEAN_ELECTION,
+    EventKind.LEADER_LOST,
+    EventKind.QUORUM_LOST,
+    EventKind.CONNECTOR_FAILED,
+}
 _WARNING_KINDS: Final = {
-    Kind.BROKER_LEFT, Kind.BROKER_FENCED, Kind.ISR_SHRANK, Kind.SOURCE_STALE, Kind.GAP,
-    Kind.POSSIBLY_UNCLEAN_ELECTION,
+    EventKind.BROKER_LEFT, EventKind.BROKER_FENCED, EventKind.ISR_SHRANK, EventKind.SOURCE_STALE, EventKind.GAP,
+    EventKind.POSSIBLY_UNCLEAN_ELECTION,
 }  # fmt: skip
 
 
-def entry_tone(kind: Kind) -> Tone:
+def entry_tone(kind: EventKind) -> Tone:
     """Return the tone that shows the severity of an event kind."""
     return Tone.BAD if kind in _CRITICAL_KINDS else Tone.WARN if kind in _WARNING_KINDS else Tone.NORMAL
 
 
-def story_tone(story: Story) -> Tone:
+def event_group_tone(story: EventGroup) -> Tone:
     """Return the tone of the group's worst event, or the normal tone once it has resolved.
 
     A group with an unclean election stays critical.
     """
-    if Kind.UNCLEAN_ELECTION in story.counts:
+    if EventKind.UNCLEAN_ELECTION in story.counts:
         return Tone.BAD
     if not story.is_open and story.healed_at is not None:
         return Tone.NORMAL
@@ -87,32 +92,32 @@ def story_tone(story: Story) -> Tone:
     return next((tone for tone in (Tone.BAD, Tone.WARN) if tone in tones), Tone.NORMAL)
 
 
-def subject(entry: Entry) -> str:
+def entry_subject(entry: TimelineEntry) -> str:
     """Name what an entry is about, such as `payments-3`, `broker 2` or `task 2 of orders-to-s3`, or return ""."""
     if entry.connector is not None:
-        return connector_words.about(entry)
+        return connector_words.connector_subject(entry)
     if entry.topic is not None:
         name = safe(entry.topic)
         return name if entry.partition is None else f"{name}-{entry.partition}"
     return "" if entry.broker is None else f"broker {entry.broker}"
 
 
-def what_happened(entry: Entry) -> str:
+def describe_entry(entry: TimelineEntry) -> str:
     """Describe the event in a timeline entry, without naming its subject."""
     kind, detail = entry.kind, safe(entry.detail or "")
     if kind in _BROKER_VERBS:
         return _append_detail(_BROKER_VERBS[kind], detail)
-    if kind in OF_LEADERS:
+    if kind in LEADER_KINDS:
         label = _LEADER_LABELS.get(kind, "leader")
         return _append_detail(f"{label} {_format_transition(entry)}", detail)
-    if kind in OF_ISR:
+    if kind in ISR_KINDS:
         return f"ISR {_format_transition(entry)}"
-    if kind in OF_MOVES:
+    if kind in REASSIGNMENT_KINDS:
         return _describe_reassignment(entry)
-    if kind in OF_CONNECTORS:
-        return connector_words.what_became(entry)
-    if kind in OF_TOPICS:
-        labels = {Kind.TOPIC_CREATED: "topic created", Kind.TOPIC_DELETED: "topic deleted"}
+    if kind in CONNECTOR_KINDS:
+        return connector_words.describe_connector_state(entry)
+    if kind in TOPIC_KINDS:
+        labels = {EventKind.TOPIC_CREATED: "topic created", EventKind.TOPIC_DELETED: "topic deleted"}
         return (
             f"partitions {_format_transition(entry)}"
             if kind not in labels
@@ -121,9 +126,9 @@ def what_happened(entry: Entry) -> str:
     return _describe_other_event(entry, detail)
 
 
-def _describe_reassignment(entry: Entry) -> str:
+def _describe_reassignment(entry: TimelineEntry) -> str:
     """Describe the start or end of a reassignment. Polling may detect one before its target replicas are known."""
-    is_start, is_same = entry.kind is Kind.REASSIGNMENT_STARTED, entry.before == entry.after
+    is_start, is_same = entry.kind is EventKind.REASSIGNMENT_STARTED, entry.before == entry.after
     if is_same:
         return (
             "reassignment started"
@@ -133,27 +138,27 @@ def _describe_reassignment(entry: Entry) -> str:
     return f"{'reassigning' if is_start else 'reassigned'} {_format_transition(entry)}"
 
 
-def _describe_other_event(entry: Entry, detail: str) -> str:
+def _describe_other_event(entry: TimelineEntry, detail: str) -> str:
     """Describe a controller, quorum, topic recreation, config, ACL, feature, data source or gap event."""
     match entry.kind:
-        case Kind.CONTROLLER_MOVED:
+        case EventKind.CONTROLLER_MOVED:
             return _append_detail(f"controller {_format_transition(entry)}", detail)
-        case Kind.QUORUM_LOST:
+        case EventKind.QUORUM_LOST:
             return f"quorum lost, last led by {_format_value(entry.before)}"
-        case Kind.QUORUM_REGAINED:
+        case EventKind.QUORUM_REGAINED:
             return _append_detail(f"quorum regained, led by {_format_value(entry.after)}", detail)
-        case Kind.TOPIC_RECREATED:
+        case EventKind.TOPIC_RECREATED:
             return f"topic recreated, ID {_format_transition(entry)}"
-        case Kind.CONFIG_CHANGED:
+        case EventKind.CONFIG_CHANGED:
             return f"{detail} {_describe_config_change(entry)}"
-        case Kind.ACL_CHANGED:
+        case EventKind.ACL_CHANGED:
             verb = "added" if entry.after is not None else "removed"
             return f"ACL {verb}: {_format_value(entry.after or entry.before)}"
-        case Kind.FEATURE_CHANGED:
+        case EventKind.FEATURE_CHANGED:
             return f"feature {detail} {_format_transition(entry)}"
-        case Kind.SOURCE_STALE:
+        case EventKind.SOURCE_STALE:
             return _describe_stale_source(detail)
-        case Kind.SOURCE_RESUMED:
+        case EventKind.SOURCE_RESUMED:
             return f"{_SOURCES.get(detail, detail)} is responding again"
         case _:
             return f"history incomplete: {detail}"
@@ -173,25 +178,25 @@ def _append_detail(text: str, detail: str) -> str:
     return f"{text}  {detail}" if detail else text
 
 
-def _format_transition(entry: Entry) -> str:
+def _format_transition(entry: TimelineEntry) -> str:
     """Format an entry's old and new values as `before → after`."""
     before = _format_value(entry.before) if entry.before is not None else None
-    if before is None and entry.kind not in OF_LEADERS:
+    if before is None and entry.kind not in LEADER_KINDS:
         return f"→ {_format_value(entry.after)}"
     return f"{before or 'none'} → {_format_value(entry.after)}"
 
 
-def _describe_config_change(entry: Entry) -> str:
+def _describe_config_change(entry: TimelineEntry) -> str:
     """Describe a config change as `= old → new` with readable units, or as `override removed`."""
     if entry.after is None:
         return "override removed"
     texts = [_format_value(value) for value in (entry.before, entry.after) if value is not None]
-    readable = [in_words(entry.detail or "", text) or text for text in texts]
+    readable = [format_config_units(entry.detail or "", text) or text for text in texts]
     # Sizes are rounded, so two different values may look the same.
     return f"= {' → '.join(readable if len(set(readable)) == len(readable) else texts)}"
 
 
-def _format_value(value: Value) -> str:
+def _format_value(value: EntryValue) -> str:
     """Format an entry's old or new value, which may be a list of broker IDs or None."""
     if value is None:
         return "none"
@@ -200,7 +205,7 @@ def _format_value(value: Value) -> str:
     return safe(str(value))
 
 
-def time_words(entry: Entry, times: Times, now: float) -> str:
+def format_entry_time(entry: TimelineEntry, times: TimeFormatter, now: float) -> str:
     """Format an entry's time, with a `≈` prefix if it is approximate."""
     return f"{OBSERVED if entry.is_observed else ' '}{times.exact(entry.at, now)}"
 
@@ -208,7 +213,7 @@ def time_words(entry: Entry, times: Times, now: float) -> str:
 # -- event groups ---------------------------------------------------------------------------------------
 
 
-def title(story: Story) -> str:
+def event_group_title(story: EventGroup) -> str:
     """Return an event group's title: its cause or, if no cause is known, a summary of its events."""
     head = story.head
     if head is None:
@@ -217,29 +222,31 @@ def title(story: Story) -> str:
         return ", ".join(_count_phrases(story.counts)) or "changes"
     if head.kind in _BROKER_VERBS:
         return f"broker {head.broker} {_broker_verb(story, head)}"
-    if head.kind is Kind.REASSIGNMENT_STARTED:
+    if head.kind is EventKind.REASSIGNMENT_STARTED:
         return _reassignment_title(story, head)
     if head.kind in UNCLEAN:
         return ", ".join(text for kind, text in counted_changes(story.counts) if kind in UNCLEAN)
-    if head.kind is Kind.CONNECTOR_FAILED:
-        return connector_words.story_title(story, head)
+    if head.kind is EventKind.CONNECTOR_FAILED:
+        return connector_words.connector_failure_title(story, head)
     return _format_entry(head)
 
 
-def _reassignment_title(group: Story, head: Entry) -> str:
+def _reassignment_title(group: EventGroup, head: TimelineEntry) -> str:
     """Return the title for a group of reassignments, such as `19 partitions reassigned from broker 2`."""
-    count = group.counts[Kind.REASSIGNMENT_STARTED]
-    label = subject(head) if count == 1 else f"{count:,} partitions"
-    entries = map(group.entry, range(min(group.size, LOOKED_AT)))
+    count = group.counts[EventKind.REASSIGNMENT_STARTED]
+    label = entry_subject(head) if count == 1 else f"{count:,} partitions"
+    entries = map(group.entry, range(min(group.size, MAX_SCANNED_ENTRIES)))
     removed_sets = [
-        removed for entry in entries if entry.kind in OF_MOVES and (removed := _removed_replicas(entry))
+        removed
+        for entry in entries
+        if entry.kind in REASSIGNMENT_KINDS and (removed := _removed_replicas(entry))
     ]
     common = frozenset.intersection(*removed_sets) if removed_sets else frozenset()
     source = f" from broker {min(common)}" if len(common) == 1 else ""
     return f"{label} {'being ' if group.is_open else ''}reassigned{source}"
 
 
-def _removed_replicas(entry: Entry) -> frozenset[int]:
+def _removed_replicas(entry: TimelineEntry) -> frozenset[int]:
     """Return the brokers that a reassignment removes from the partition."""
     before, after = entry.before, entry.after
     if not isinstance(before, tuple) or not isinstance(after, tuple):
@@ -247,90 +254,90 @@ def _removed_replicas(entry: Entry) -> frozenset[int]:
     return frozenset(before) - frozenset(after)
 
 
-def _format_entry(entry: Entry) -> str:
+def _format_entry(entry: TimelineEntry) -> str:
     """Format one entry as its subject followed by what happened."""
-    name = subject(entry)
-    return f"{name}  {what_happened(entry)}" if name else what_happened(entry)
+    name = entry_subject(entry)
+    return f"{name}  {describe_entry(entry)}" if name else describe_entry(entry)
 
 
-def _broker_verb(group: Story, head: Entry) -> str:
+def _broker_verb(group: EventGroup, head: TimelineEntry) -> str:
     """Return the verb that sums up a broker's event group, such as `restarted` for a shutdown followed by a return."""
     back = group.back
-    was_planned = head.kind is Kind.BROKER_SHUTTING_DOWN
+    was_planned = head.kind is EventKind.BROKER_SHUTTING_DOWN
     if was_planned and back is not None:
-        return _BROKER_VERBS[Kind.BROKER_RESTARTED]
-    if head.kind is Kind.BROKER_FENCED and Kind.BROKER_RESTARTED in group.counts:
-        return _BROKER_VERBS[Kind.BROKER_RESTARTED]
-    if head.kind is Kind.BROKER_FENCED and Kind.BROKER_LEFT in group.counts:
-        return _BROKER_VERBS[Kind.BROKER_LEFT]
+        return _BROKER_VERBS[EventKind.BROKER_RESTARTED]
+    if head.kind is EventKind.BROKER_FENCED and EventKind.BROKER_RESTARTED in group.counts:
+        return _BROKER_VERBS[EventKind.BROKER_RESTARTED]
+    if head.kind is EventKind.BROKER_FENCED and EventKind.BROKER_LEFT in group.counts:
+        return _BROKER_VERBS[EventKind.BROKER_LEFT]
     return _BROKER_VERBS[head.kind]
 
 
-def counted_changes(counts: Mapping[Kind, int]) -> Iterator[tuple[Kind, str]]:
+def counted_changes(counts: Mapping[EventKind, int]) -> Iterator[tuple[EventKind, str]]:
     """Yield each event kind with its count as text, such as `12 leaders moved`, most severe first."""
     for kind, (singular, plural) in _COUNT_LABELS.items():
         if counts.get(kind):
             yield kind, counted(counts[kind], singular, plural)
 
 
-def _count_phrases(counts: Mapping[Kind, int]) -> Iterator[str]:
+def _count_phrases(counts: Mapping[EventKind, int]) -> Iterator[str]:
     """Yield the event counts as phrases such as `12 leaders moved`, most severe first."""
     return (text for _, text in counted_changes(counts))
 
 
-def consequences(story: Story) -> str:
+def describe_consequences(story: EventGroup) -> str:
     """Summarize the effects of an event group's cause, such as `312 leaders moved, 918 ISR shrinks`."""
     if story.head is None:
         if story.size == 1 and not story.dropped:
             return ""
         return f"({names})" if (names := _list_topics(story)) else ""
-    if story.head.kind is Kind.CONNECTOR_FAILED:
-        return connector_words.story_rest(story, story.head)
+    if story.head.kind is EventKind.CONNECTOR_FAILED:
+        return connector_words.connector_failure_detail(story, story.head)
     if story.head.kind in UNCLEAN:
         return f"possible data loss in {_list_topics(story)}"
     counts = dict(story.counts)
     if story.back is not None and not story.dropped:
-        counts[Kind.LEADER_MOVED] = _leader_moves_before_return(story, story.back.at) or counts.get(
-            Kind.LEADER_MOVED, 0
+        counts[EventKind.LEADER_MOVED] = _leader_moves_before_return(story, story.back.at) or counts.get(
+            EventKind.LEADER_MOVED, 0
         )
-    if story.head.kind in _BROKER_VERBS and counts.get(Kind.ISR_SHRANK):
-        counts.pop(Kind.ISR_EXPANDED, None)
-    if story.head.kind is Kind.REASSIGNMENT_STARTED:
-        counts.pop(Kind.REASSIGNMENT_STARTED, None)
-        counts.pop(Kind.REASSIGNMENT_FINISHED, None)
-    if story.head.kind is Kind.CONTROLLER_MOVED:
-        counts.pop(Kind.CONTROLLER_MOVED, None)
+    if story.head.kind in _BROKER_VERBS and counts.get(EventKind.ISR_SHRANK):
+        counts.pop(EventKind.ISR_EXPANDED, None)
+    if story.head.kind is EventKind.REASSIGNMENT_STARTED:
+        counts.pop(EventKind.REASSIGNMENT_STARTED, None)
+        counts.pop(EventKind.REASSIGNMENT_FINISHED, None)
+    if story.head.kind is EventKind.CONTROLLER_MOVED:
+        counts.pop(EventKind.CONTROLLER_MOVED, None)
     return ", ".join(_count_phrases(counts))
 
 
-def _leader_moves_before_return(group: Story, returned_at: float) -> int:
+def _leader_moves_before_return(group: EventGroup, returned_at: float) -> int:
     """Count the leader moves before the broker returned, so that a leader that moved back is not counted twice."""
-    return sum(part.counts.get(Kind.LEADER_MOVED, 0) for part in group.parts if part.at < returned_at)
+    return sum(part.counts.get(EventKind.LEADER_MOVED, 0) for part in group.parts if part.at < returned_at)
 
 
-def _list_topics(group: Story) -> str:
+def _list_topics(group: EventGroup) -> str:
     """List the first few topics of an event group, such as `orders, payments`, with an ellipsis if there are more."""
     names: dict[str, None] = {}
-    for part in group.parts[:LOOKED_AT]:
-        names.update(dict.fromkeys(part.topics[: NAMED + 1]))
-        if len(names) > NAMED:
+    for part in group.parts[:MAX_SCANNED_ENTRIES]:
+        names.update(dict.fromkeys(part.topics[: MAX_LISTED_TOPICS + 1]))
+        if len(names) > MAX_LISTED_TOPICS:
             break
-    shown = ", ".join(map(safe, list(names)[:NAMED]))
-    return f"{shown}{', …' if len(names) > NAMED else ''}" if shown else ""
+    shown = ", ".join(map(safe, list(names)[:MAX_LISTED_TOPICS]))
+    return f"{shown}{', …' if len(names) > MAX_LISTED_TOPICS else ''}" if shown else ""
 
 
-def outcome(story: Story, now: float | None = None) -> str:
+def describe_outcome(story: EventGroup, now: float | None = None) -> str:
     """Describe how an event group ended, such as `resolved after 41s` or `ongoing for 41s`, or return "".
 
     Without `now`, an open group is just `ongoing`.
     """
     if story.healed_at is not None:
         duration = story.healed_at - story.started_at
-        if story.head is not None and story.head.kind is Kind.REASSIGNMENT_STARTED:
+        if story.head is not None and story.head.kind is EventKind.REASSIGNMENT_STARTED:
             return f"done after {age(duration)}"
-        is_connector_failure = story.head is not None and story.head.kind is Kind.CONNECTOR_FAILED
+        is_connector_failure = story.head is not None and story.head.kind is EventKind.CONNECTOR_FAILED
         had_impact = story.size + story.dropped > 2 or story.back is not None or is_connector_failure
-        if story.head is not None and story.head.kind in BACK:
+        if story.head is not None and story.head.kind in BROKER_UP_KINDS:
             return "resolved" if had_impact else ""  # The broker's departure was not observed.
         if story.back is not None and duration < 1:
             return ""  # The departure and return were observed together, before any replica reflected them.
@@ -340,12 +347,12 @@ def outcome(story: Story, now: float | None = None) -> str:
     return "ongoing" if now is None else f"ongoing for {age(now - story.started_at)}"
 
 
-def short_outcome(story: Story, now: float) -> str:
+def short_outcome(story: EventGroup, now: float) -> str:
     """Describe how an event group ended in a compact form, such as `resolved 41s` or `ongoing 3m`."""
     if story.healed_at is not None:
-        if (text := outcome(story)) in ("", "resolved"):
+        if (text := describe_outcome(story)) in ("", "resolved"):
             return text
-        word = "done" if story.head and story.head.kind is Kind.REASSIGNMENT_STARTED else "resolved"
+        word = "done" if story.head and story.head.kind is EventKind.REASSIGNMENT_STARTED else "resolved"
         return f"{word} {age(story.healed_at - story.started_at)}"
     return f"ongoing {age(now - story.started_at)}" if story.is_open else ""
 
@@ -355,9 +362,9 @@ def _format_duration(seconds: float) -> str:
     return f"{seconds:.1f}s" if seconds < 10 else f"{int(seconds)}s" if seconds < 100 else age(seconds)
 
 
-def folded(story: Story) -> str:
+def summarize_event_group(story: EventGroup) -> str:
     """Summarize an event group in one line, such as `broker 2 left: 312 leaders moved, resolved after 41s`."""
-    rest = ", ".join(part for part in (consequences(story), outcome(story)) if part)
+    rest = ", ".join(part for part in (describe_consequences(story), describe_outcome(story)) if part)
     if not rest:
-        return title(story)
-    return f"{title(story)}{'' if story.head is None else ':'} {rest}"
+        return event_group_title(story)
+    return f"{event_group_title(story)}{'' if story.head is None else ':'} {rest}"

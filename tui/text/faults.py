@@ -5,18 +5,20 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from ktui.adapters.cluster.model import CLUSTER_MISMATCH, ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import CLUSTER_MISMATCH, ClusterSnapshot, ReadFailure
 from ktui.tui.text.formats import NO_RIGHT, UNKNOWN, age
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.verdict import is_missing_right
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.tui.text.verdict import is_permission_failure
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
-SHOWN: Final = 2
-MOST_SHOWN: Final = 12
+DEFAULT_FAILURE_LINES: Final = 2
+MAX_FAILURE_LINES: Final = 12
 """The line limit on the problems screen, where users look for read failures."""
 
 
-def fault_lines(faults: Iterable[Fault], now: float, limit: int = SHOWN) -> tuple[Line, ...]:
+def read_failure_lines(
+    faults: Iterable[ReadFailure], now: float, limit: int = DEFAULT_FAILURE_LINES
+) -> tuple[Line, ...]:
     """Format read failures as at most `limit` lines, with blocking failures and cluster mismatches first.
 
     If some do not fit, the last line says how many more there are.
@@ -26,20 +28,20 @@ def fault_lines(faults: Iterable[Fault], now: float, limit: int = SHOWN) -> tupl
     lines = [_format_failure(fault, now) for fault in shown]
     omitted = len(ordered) - len(shown)
     if omitted:
-        hint = Run("   press 5 to see all", Tone.MUTED) if limit == SHOWN else Run("")
-        lines.append((Run(f"▲ {omitted} more could not be read", Tone.WARN), hint))
+        hint = TextRun("   press 5 to see all", Tone.MUTED) if limit == DEFAULT_FAILURE_LINES else TextRun("")
+        lines.append((TextRun(f"▲ {omitted} more could not be read", Tone.WARN), hint))
     return tuple(lines)
 
 
-def _format_failure(fault: Fault, now: float) -> Line:
+def _format_failure(fault: ReadFailure, now: float) -> Line:
     """Format one read failure with its location, reason and age."""
     where = f", {safe(fault.where)}" if fault.where else ""
     reason = f": {safe(fault.reason)}"
-    since = Run(f"  for {age(now - fault.since)}", Tone.MUTED)
-    return (Run(f"▲ {safe(fault.what)}{where}", Tone.WARN), Run(reason), since)
+    since = TextRun(f"  for {age(now - fault.since)}", Tone.MUTED)
+    return (TextRun(f"▲ {safe(fault.what)}{where}", Tone.WARN), TextRun(reason), since)
 
 
-def mark_for(snapshot: ClusterSnapshot, what: str, where: str | None = None) -> str:
+def missing_value_text(snapshot: ClusterSnapshot, what: str, where: str | None = None) -> str:
     """Return the placeholder for a missing value: `denied` if a permission is missing, and `?` otherwise."""
     relevant = (fault for fault in snapshot.faults if fault.what == what and where in (None, fault.where))
-    return NO_RIGHT if any(is_missing_right(fault.reason) for fault in relevant) else UNKNOWN
+    return NO_RIGHT if any(is_permission_failure(fault.reason) for fault in relevant) else UNKNOWN

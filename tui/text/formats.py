@@ -6,7 +6,7 @@ from base64 import urlsafe_b64encode
 from collections.abc import Iterable, Sequence
 from typing import Final
 
-from ktui.adapters.typed.duration_text import UNITS, duration_text
+from ktui.adapters.typed.duration_text import UNITS, format_exact_duration
 
 UNKNOWN: Final = "?"
 DENIED: Final = "denied"
@@ -42,7 +42,7 @@ def size(value: int | None) -> str:
     return f"{scaled:.0f}{unit}"
 
 
-def size_in_words(value: int | None) -> str:
+def size_with_unit(value: int | None) -> str:
     """Format a byte count with its full unit, such as `812 bytes` or `4.1 KiB`, or return `?` for None."""
     text = size(value)
     if value is None or value < 0:
@@ -83,7 +83,7 @@ def duration_ms(milliseconds: int | None) -> str:
         return UNKNOWN
     if milliseconds < 0:
         return "forever"
-    return duration_text(milliseconds)
+    return format_exact_duration(milliseconds)
 
 
 def percent(part: int, whole: int) -> str:

@@ -6,14 +6,14 @@ from typing import Final
 
 from ktui.adapters.client.connections.config import is_production
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
+from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
-from ktui.tui.text.application_rate import written
+from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.formats import UNKNOWN, age, counted, rate
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.verdict import CONNECTING, OK_SIGN, Verdict
+from ktui.tui.text.verdict import CONNECTING, OK_SYMBOL, HealthIndicator
 from ktui.widgets.lines.segments import StatusSegment
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 BADGES: Final = {
     "red": Tone.BADGE_RED,
@@ -28,7 +28,7 @@ PRODUCTION_COLOR: Final = "red"
 
 
 @frozen
-class Surroundings:
+class HeaderContext:
     """The information that the header shows in addition to the cluster snapshot."""
 
     name: str
@@ -40,11 +40,11 @@ class Surroundings:
     unlocked_s: float | None = None
     """The time until changes are locked again, or None if they are locked or never were."""
     age: Line = ()
-    verdict: Verdict = CONNECTING
-    rates: RatesView = EMPTY_VIEW
+    verdict: HealthIndicator = CONNECTING
+    rates: RatesSnapshot = EMPTY_RATES
 
 
-def segments(snapshot: ClusterSnapshot, around: Surroundings) -> tuple[StatusSegment, ...]:
+def header_segments(snapshot: ClusterSnapshot, around: HeaderContext) -> tuple[StatusSegment, ...]:
     """Build the header's segments, ranked by the order in which they are dropped on a narrow screen.
 
     Health, brokers and data age (rank 0) always stay. The partition and topic counts are dropped first.
@@ -62,18 +62,18 @@ def segments(snapshot: ClusterSnapshot, around: Surroundings) -> tuple[StatusSeg
         topics, partitions = len(snapshot.topics), snapshot.topics.partition_count
         parts.append(StatusSegment(_muted_line(counted(topics, "topic")), rank=5, grow_right=True))
         parts.append(StatusSegment(_muted_line(counted(partitions, "partition")), rank=6, grow_right=True))
-    if around.rates is not EMPTY_VIEW and not snapshot.sees_no_topic:
-        total = f"{rate(written(around.rates).by_applications)} msg/s"
-        parts.append(StatusSegment((Run(total, Tone.TITLE),), rank=4, grow_right=True))
+    if around.rates is not EMPTY_RATES and not snapshot.sees_no_topic:
+        total = f"{rate(split_produce_rate(around.rates).by_applications)} msg/s"
+        parts.append(StatusSegment((TextRun(total, Tone.TITLE),), rank=4, grow_right=True))
     age_now = around.age
     if snapshot.is_unanswered or snapshot.listener_fault:  # Metadata alone is not enough for green.
-        age_now = tuple(Run(run.text, Tone.MUTED) if run.tone is Tone.GOOD else run for run in age_now)
+        age_now = tuple(TextRun(run.text, Tone.MUTED) if run.tone is Tone.GOOD else run for run in age_now)
     parts.append(StatusSegment(age_now, grow_right=True))
     return tuple(parts)
 
 
 def _muted_line(text: str) -> Line:
-    return (Run(text, Tone.MUTED),)
+    return (TextRun(text, Tone.MUTED),)
 
 
 def age_line(heard_s: float | None, period_s: float, *, paused_s: float | None = None) -> Line:
@@ -81,34 +81,34 @@ def age_line(heard_s: float | None, period_s: float, *, paused_s: float | None =
     with its age.
     """
     if paused_s is not None:
-        return (Run(f"PAUSED {age(paused_s)}", Tone.WARN),)
+        return (TextRun(f"PAUSED {age(paused_s)}", Tone.WARN),)
     if heard_s is None:
         return ()
     if heard_s < 2 * period_s:
-        return (Run(f"{OK_SIGN} live", Tone.GOOD),)
-    return (Run(f"{age(heard_s)} old", Tone.WARN),)
+        return (TextRun(f"{OK_SYMBOL} live", Tone.GOOD),)
+    return (TextRun(f"{age(heard_s)} old", Tone.WARN),)
 
 
-def silence(heard_s: float | None, period_s: float) -> float | None:
+def stale_age(heard_s: float | None, period_s: float) -> float | None:
     """Return the age of the data if it is too old to count as current, and None otherwise."""
     return heard_s if heard_s is not None and heard_s >= max(5.0, 4 * period_s) else None
 
 
-def _lock_indicator(context: Surroundings) -> Run | None:
+def _lock_indicator(context: HeaderContext) -> TextRun | None:
     """Return the `read-only`, `locked` or `UNLOCKED` indicator, or None if changes are unrestricted."""
     if context.is_read_only:
-        return Run("read-only", Tone.ACCENT)
+        return TextRun("read-only", Tone.ACCENT)
     if context.is_locked:
-        return Run("locked", Tone.ACCENT)
-    return None if context.unlocked_s is None else Run(f"UNLOCKED {age(context.unlocked_s)}", Tone.WARN)
+        return TextRun("locked", Tone.ACCENT)
+    return None if context.unlocked_s is None else TextRun(f"UNLOCKED {age(context.unlocked_s)}", Tone.WARN)
 
 
-def _badge(text: str, context: Surroundings) -> Run:
+def _badge(text: str, context: HeaderContext) -> TextRun:
     """Style the cluster's name or environment, on a coloured background if it has a colour or is production."""
     color = context.color or (PRODUCTION_COLOR if is_production(context.environment) else None)
     if color is not None:
-        return Run(f" {safe(text)} ", BADGES[color])
-    return Run(safe(text), Tone.ACCENT if context.environment else Tone.TITLE)
+        return TextRun(f" {safe(text)} ", BADGES[color])
+    return TextRun(safe(text), Tone.ACCENT if context.environment else Tone.TITLE)
 
 
 def _broker_count(snapshot: ClusterSnapshot) -> Line:
@@ -117,6 +117,6 @@ def _broker_count(snapshot: ClusterSnapshot) -> Line:
         return _muted_line(f"{UNKNOWN} brokers")
     known = len(snapshot.brokers)
     if snapshot.is_unanswered or snapshot.listener_fault:
-        return (Run(f"{UNKNOWN}/{known} brokers", Tone.BAD),)
+        return (TextRun(f"{UNKNOWN}/{known} brokers", Tone.BAD),)
     up = sum(1 for broker in snapshot.brokers if broker.state is BrokerState.UP)
-    return (Run(f"{up}/{known} brokers", Tone.MUTED if up == known else Tone.BAD),)
+    return (TextRun(f"{up}/{known} brokers", Tone.MUTED if up == known else Tone.BAD),)

@@ -7,7 +7,7 @@ from ktui.adapters.cluster.model import INTERNAL_TOPIC, ClusterSnapshot
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 
 
-def why_no_groups(snapshot: ClusterSnapshot) -> str | None:
+def no_groups_reason(snapshot: ClusterSnapshot) -> str | None:
     """Return why no group can exist, or None if the offsets topic is not known to be the cause."""
     for fault in snapshot.faults:
         if (fault.what, fault.where) == (INTERNAL_TOPIC, OFFSETS_TOPIC):

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Migration
 from ktui.tui.text.formats import age, counted, ids, number
-from ktui.widgets.text.cells import Line, Run, Tone, line
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
-KEEPS_UP_S = 15.0
+MAX_DUAL_WRITE_AGE_S = 15.0
 """The age up to which ZooKeeper's copy of the metadata counts as current. It is read every five seconds."""
 HEADLINE = "Migrating from ZooKeeper to KRaft: metadata is written to both."
 WITHOUT_ZOOKEEPER = "Migrating from ZooKeeper: the KRaft quorum is the source of truth."
@@ -18,16 +18,16 @@ def migration_lines(snapshot: ClusterSnapshot, now: float) -> Iterator[Line]:
     """Yield the migration status lines that are shown above the quorum table."""
     migration = snapshot.migration
     if migration is None:
-        yield (Run(WITHOUT_ZOOKEEPER, Tone.WARN),)
+        yield (TextRun(WITHOUT_ZOOKEEPER, Tone.WARN),)
         return
-    yield (Run(HEADLINE, Tone.WARN),)
+    yield (TextRun(HEADLINE, Tone.WARN),)
     yield line("Primary     ", "KRaft (topics, configs and ACLs are copied to ZooKeeper)")
-    copied, tone = copied_words(snapshot, now)
-    yield line("Dual write  ", Run(copied, tone))
-    yield line("Brokers     ", sides_words(snapshot, migration))
+    copied, tone = dual_write_status(snapshot, now)
+    yield line("Dual write  ", TextRun(copied, tone))
+    yield line("Brokers     ", describe_broker_modes(snapshot, migration))
 
 
-def copied_words(snapshot: ClusterSnapshot, now: float) -> tuple[str, Tone]:
+def dual_write_status(snapshot: ClusterSnapshot, now: float) -> tuple[str, Tone]:
     """Return the text and tone for dual write, such as `ZooKeeper is at offset 812 of 830, keeping up, written
     2s ago`.
 
@@ -45,16 +45,16 @@ def copied_words(snapshot: ClusterSnapshot, now: float) -> tuple[str, Tone]:
     if migration.copied_at is None:
         return ", ".join(parts), Tone.NORMAL
     copy_age_s = now - migration.copied_at
-    if copy_age_s < -KEEPS_UP_S:
+    if copy_age_s < -MAX_DUAL_WRITE_AGE_S:
         return ", ".join([*parts, "age unknown: the controller's clock is ahead"]), Tone.WARN
-    is_old = copy_age_s > KEEPS_UP_S
+    is_old = copy_age_s > MAX_DUAL_WRITE_AGE_S
     if last is not None:
         parts.append(f"{counted(behind, 'record')} behind" if is_old else "keeping up")
     parts.append(f"written {age(copy_age_s)} ago")
     return ", ".join(parts), Tone.WARN if is_old else Tone.NORMAL
 
 
-def sides_words(snapshot: ClusterSnapshot, migration: Migration) -> str:
+def describe_broker_modes(snapshot: ClusterSnapshot, migration: Migration) -> str:
     """List the brokers by mode, as in `1, 2 in ZooKeeper mode; 3 in KRaft mode`."""
     zookeeper_brokers = set(migration.zookeeper_brokers)
     kraft_brokers = [

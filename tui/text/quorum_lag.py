@@ -4,27 +4,27 @@ from __future__ import annotations
 
 from ktui.adapters.cluster.model import Quorum, QuorumReplica
 from ktui.adapters.cluster.problems.quorum_lag import (
-    FRESH_RECORDS,
-    FRESH_S,
-    behind,
-    has_log,
+    MAX_VOTER_LAG_RECORDS,
+    MAX_VOTER_LAG_S,
+    has_current_log,
     is_caught_up,
+    lagging_voters,
 )
 from ktui.tui.text.formats import age, counted
-from ktui.widgets.text.cells import Run, Tone
+from ktui.widgets.text.cells import TextRun, Tone
 
 __all__ = [
-    "FRESH_RECORDS",
-    "FRESH_S",
-    "behind",
-    "behind_words",
-    "has_log",
+    "MAX_VOTER_LAG_RECORDS",
+    "MAX_VOTER_LAG_S",
+    "describe_replica_lag",
+    "has_current_log",
     "is_caught_up",
-    "majority_sentence",
+    "lagging_voters",
+    "majority_status",
 ]
 
 
-def behind_words(replica: QuorumReplica) -> str:
+def describe_replica_lag(replica: QuorumReplica) -> str:
     """Describe how far a quorum replica lags in time and records, or say that it is not responding."""
     if replica.log_end_offset is None:
         return f"{replica.id} is not responding"
@@ -33,14 +33,14 @@ def behind_words(replica: QuorumReplica) -> str:
     return f"{replica.id} lagging{seconds}{records}"
 
 
-def majority_sentence(quorum: Quorum) -> Run:
+def majority_status(quorum: Quorum) -> TextRun:
     """Return styled text that says whether a majority of voters has caught up, such as `majority caught up: 3 of 3`."""
     caught_up = sum(1 for voter in quorum.voters if is_caught_up(voter))
     unknown = sum(1 for voter in quorum.voters if is_caught_up(voter) is None)
     voters = len(quorum.voters)
     if 2 * caught_up > voters:
         tone = Tone.NORMAL if caught_up == voters else Tone.WARN
-        return Run(f"majority caught up: {caught_up} of {voters}", tone)
+        return TextRun(f"majority caught up: {caught_up} of {voters}", tone)
     if 2 * (caught_up + unknown) > voters:
-        return Run(f"majority unknown: {caught_up} of {voters} confirmed caught up", Tone.WARN)
-    return Run(f"NO MAJORITY caught up: {caught_up} of {voters}", Tone.BAD)
+        return TextRun(f"majority unknown: {caught_up} of {voters} confirmed caught up", Tone.WARN)
+    return TextRun(f"NO MAJORITY caught up: {caught_up} of {voters}", Tone.BAD)

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui.adapters.rates.partition_history import MOST_PARTITIONS
-from ktui.adapters.rates.view import RatesView
+from ktui.adapters.rates.partition_history import MAX_HISTORY_PARTITIONS
+from ktui.adapters.rates.view import RatesSnapshot
 from ktui.tui.text.formats import counted, number, rate, size
 from ktui.tui.text.sanitise import safe
-from ktui.widgets.text.cells import Line, Run, Tone, line
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 from ktui.widgets.text.fitting import wrap_line
 
-WORDS: Final = (
+THROUGHPUT_HELP: Final = (
     "Messages per second (msg/s) is the rate at which end offsets grow, so it counts records that all "
     "in-sync replicas have. Transaction markers and aborted records are included. Compaction, retention and "
     "record deletion do not lower end offsets, so a rate is never negative.",
@@ -26,29 +26,29 @@ WORDS: Final = (
 _WIDTH: Final = 74
 
 
-def rates_lines(rates: RatesView) -> Iterator[Line]:
+def throughput_help_lines(rates: RatesSnapshot) -> Iterator[Line]:
     """Yield the wrapped lines of the help page's Throughput section."""
-    yield (Run("Throughput", Tone.TITLE),)
-    for paragraph in (*WORDS, *_current_status_notes(rates)):
+    yield (TextRun("Throughput", Tone.TITLE),)
+    for paragraph in (*THROUGHPUT_HELP, *_current_status_notes(rates)):
         for wrapped in wrap_line(line(paragraph), _WIDTH):
-            yield (Run("  "), *wrapped)
+            yield (TextRun("  "), *wrapped)
 
 
-def left_out_words(rates: RatesView) -> str | None:
+def history_limit_warning(rates: RatesSnapshot) -> str | None:
     """Return a warning that some marked partitions have no history because of the limit, or None if all have one."""
     if not rates.pins_left_out:
         return None
     left_out = counted(rates.pins_left_out, "partition")
-    return f"no history for {left_out}: at most {number(MOST_PARTITIONS)} can be charted or marked"
+    return f"no history for {left_out}: at most {number(MAX_HISTORY_PARTITIONS)} can be charted or marked"
 
 
-def _current_status_notes(rates: RatesView) -> Iterator[str]:
+def _current_status_notes(rates: RatesSnapshot) -> Iterator[str]:
     """Yield notes about the current polling interval, history limits and ktui's own traffic."""
     if rates.active_period_s > 1:
         yield f"Because many topics are active, each is polled every {rates.active_period_s:g}s."
     if rates.shortened:
         yield safe(rates.shortened)
-    if warning := left_out_words(rates):
+    if warning := history_limit_warning(rates):
         yield f"{warning[0].upper()}{warning[1:]}."
     if rates.own is not None:
         requests, traffic = rate(rates.own.requests_per_s), size(round(rates.own.bytes_per_s))

@@ -7,17 +7,17 @@ from contextlib import suppress
 from datetime import timedelta
 from typing import Final
 
-from ktui.adapters.recordings.playing import Playing
-from ktui.adapters.typed.durations import duration_ms, one_spaced
-from ktui.adapters.typed.moments import ADVICE, NotAMoment, read_moment
-from ktui.tui.text.times import Times
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.adapters.recordings.playing import PlaybackStatus
+from ktui.adapters.typed.durations import collapse_whitespace, parse_duration_ms
+from ktui.adapters.typed.moments import TIME_FORMAT_HINT, InvalidTimeError, parse_timestamp_ms
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _TOLERANCE_S: Final = 1.0
-MEANT: Final = "14:02, 14:02:11, -5m, +30s, 50%, start, end or 2026-11-24T14:02:11"
+SEEK_EXAMPLES: Final = "14:02, 14:02:11, -5m, +30s, 50%, start, end or 2026-11-24T14:02:11"
 
 
-def replay_line(playing: Playing, at: float, times: Times) -> Line:
+def replay_line(playing: PlaybackStatus, at: float, times: TimeFormatter) -> Line:
     """Return the replay indicator, such as `REPLAY 14:02:11`, plus the speed if it is not 1x or the state if
     not playing.
     """
@@ -30,15 +30,15 @@ def replay_line(playing: Playing, at: float, times: Times) -> Line:
         suffix = " PAUSED"
     elif playing.speed != 1:
         suffix = f" {playing.speed:g}x"
-    return (Run(f"REPLAY {times.clock(at)}{suffix}", Tone.ACCENT if playing.is_running else Tone.WARN),)
+    return (TextRun(f"REPLAY {times.clock(at)}{suffix}", Tone.ACCENT if playing.is_running else Tone.WARN),)
 
 
-def moment_of(text: str, playing: Playing, times: Times) -> float:
+def parse_seek_target(text: str, playing: PlaybackStatus, times: TimeFormatter) -> float:
     """Parse a seek target into seconds since the epoch. Raises ValueError with advice if it is invalid.
 
     `-5m` and `+30s` are relative to the current position. A time without a zone uses the displayed zone.
     """
-    typed = one_spaced(text)
+    typed = collapse_whitespace(text)
     word = typed.lower()
     if word in ("start", "end"):
         return playing.begins_at if word == "start" else playing.ends_at
@@ -48,38 +48,38 @@ def moment_of(text: str, playing: Playing, times: Times) -> float:
         return playing.at + float(f"{found[1]}{found[2]}")
     try:
         if re.fullmatch(r"\+ ?\d.*", typed):
-            return playing.at + duration_ms(typed[1:]) / 1000
+            return playing.at + parse_duration_ms(typed[1:]) / 1000
         if re.match(r"\d\d?:", word):
             return _resolve_time_of_day(typed, playing, times)
         return _parse_timestamp(typed, playing, times)
     except ValueError as error:
-        advice = error.advice if isinstance(error, NotAMoment) else str(error)
-        if advice == ADVICE:
-            raise ValueError(f"{text!r} is not a valid time. Use a value such as {MEANT}") from None
+        advice = error.advice if isinstance(error, InvalidTimeError) else str(error)
+        if advice == TIME_FORMAT_HINT:
+            raise ValueError(f"{text!r} is not a valid time. Use a value such as {SEEK_EXAMPLES}") from None
         raise ValueError(f"{text!r} is not a valid time: {advice}") from None
 
 
-def _parse_timestamp(text: str, playing: Playing, times: Times) -> float:
+def _parse_timestamp(text: str, playing: PlaybackStatus, times: TimeFormatter) -> float:
     """Parse a time into seconds since the epoch, treating the replay position as the current time."""
-    return read_moment(text, round(playing.at * 1000), times.shown_zone) / 1000
+    return parse_timestamp_ms(text, round(playing.at * 1000), times.shown_zone) / 1000
 
 
-def _resolve_time_of_day(text: str, playing: Playing, times: Times) -> float:
+def _resolve_time_of_day(text: str, playing: PlaybackStatus, times: TimeFormatter) -> float:
     """Return the timestamp of a clock time on the displayed day, or on the nearest day that puts it within the
     recording.
     """
-    clock = Times(is_utc=True) if text.lower().endswith(("z", "utc")) else times
+    clock = TimeFormatter(is_utc=True) if text.lower().endswith(("z", "utc")) else times
     today = clock.to_datetime(playing.at).date()
     first = _parse_timestamp(f"{today} {text}", playing, times)
     for day in sorted(range(-7, 8), key=abs):
-        with suppress(NotAMoment):  # A clock change skipped or repeated the time on that day.
+        with suppress(InvalidTimeError):  # A clock change skipped or repeated the time on that day.
             timestamp = _parse_timestamp(f"{today + timedelta(days=day)} {text}", playing, times)
-            if not beyond(timestamp, playing, times):
+            if not out_of_range_message(timestamp, playing, times):
                 return timestamp
     return first
 
 
-def beyond(at: float, playing: Playing, times: Times) -> str:
+def out_of_range_message(at: float, playing: PlaybackStatus, times: TimeFormatter) -> str:
     """Return a message if the timestamp is outside the recording, and "" otherwise."""
     if at < playing.begins_at - _TOLERANCE_S:
         return f"{times.full(at)} is before the start of the recording ({times.full(playing.begins_at)})."

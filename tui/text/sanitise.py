@@ -7,7 +7,7 @@ from collections.abc import Callable
 _can_be_shown: Callable[[str], bool] = str.isprintable
 
 
-def show_only(can_be_shown: Callable[[str], bool]) -> None:
+def set_printable_check(can_be_shown: Callable[[str], bool]) -> None:
     """Set the predicate that decides which text the terminal can display. Call this once, at startup.
 
     The predicate receives both whole strings and single characters. Text that `str.isprintable` rejects is

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Final
 
-from ktui.tui.text.formats import UNKNOWN, duration_ms, size_in_words
+from ktui.tui.text.formats import UNKNOWN, duration_ms, size_with_unit
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 if TYPE_CHECKING:
     from ktui.adapters.client.requests.config_values import ConfigValue
@@ -24,7 +24,7 @@ EMPTY: Final = "(empty)"
 NO_LIMIT: Final = str(2**63 - 1)
 _UNLIMITED_AT_MINUS_ONE: Final = frozenset({"retention.ms", "retention.bytes"})
 
-SOURCE_WORDS: Final = {
+SOURCE_LABELS: Final = {
     TOPIC: "this topic",
     "broker": "this broker",
     "broker-default": "cluster default",
@@ -36,7 +36,7 @@ SOURCE_WORDS: Final = {
 """The label for each config source, which is the place where the value was set."""
 
 
-def rows(values: Iterable[ConfigValue], matches: Callable[[str], bool]) -> list[Row]:
+def config_rows(values: Iterable[ConfigValue], matches: Callable[[str], bool]) -> list[Row]:
     """Return table rows for the configs whose names match, with topic overrides first and then sorted by name."""
     shown = (value for value in values if matches(value.name))
     ordered = sorted(shown, key=lambda value: (value.source != TOPIC, value.name))
@@ -47,24 +47,24 @@ def _config_row(value: ConfigValue) -> Row:
     """Build the row for one config, muted unless it is a topic override."""
     is_override = value.source == TOPIC
     tone = Tone.NORMAL if is_override else Tone.MUTED
-    source = SOURCE_WORDS.get(str(value.source), str(value.source))
+    source = SOURCE_LABELS.get(str(value.source), str(value.source))
     cells = (
-        Run(safe(value.name), tone),
+        TextRun(safe(value.name), tone),
         value_cell(value, tone),
-        Run(source, Tone.ACCENT if is_override else Tone.MUTED),
+        TextRun(source, Tone.ACCENT if is_override else Tone.MUTED),
     )
     return Row(value.name, cells)
 
 
 def value_cell(value: ConfigValue, tone: Tone) -> Line:
     """Format a config value with readable units followed by the raw value, as in `7d  604800000`."""
-    readable = "" if value.is_sensitive else in_words(value.name, value.value or "")
+    readable = "" if value.is_sensitive else format_config_units(value.name, value.value or "")
     if not readable:
-        return (Run(value_text(value), tone),)
-    return (Run(readable, tone), Run(f"  {value_text(value)}", Tone.MUTED))
+        return (TextRun(value_text(value), tone),)
+    return (TextRun(readable, tone), TextRun(f"  {value_text(value)}", Tone.MUTED))
 
 
-def in_words(name: str, value: str) -> str:
+def format_config_units(name: str, value: str) -> str:
     """Return a duration or size config in readable units, such as `7d` or `64 MiB`, or "" if that would add nothing."""
     if value == NO_LIMIT or (value == "-1" and name in _UNLIMITED_AT_MINUS_ONE):
         return "no limit"
@@ -73,7 +73,7 @@ def in_words(name: str, value: str) -> str:
     if name.endswith(".ms"):
         duration = duration_ms(int(value))
         return "" if duration.endswith("ms") else duration
-    return size_in_words(int(value)) if name.endswith(".bytes") else ""
+    return size_with_unit(int(value)) if name.endswith(".bytes") else ""
 
 
 def value_text(value: ConfigValue) -> str:

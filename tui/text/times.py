@@ -9,7 +9,7 @@ from typing import Final
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-LATEST_S: Final = 250_000_000_000
+MAX_TIMESTAMP_S: Final = 250_000_000_000
 """A timestamp close to the latest date that Python supports. Records exceed it if their producer writes
 microseconds or nanoseconds.
 """
@@ -17,14 +17,14 @@ microseconds or nanoseconds.
 
 @method_aliases(moment="to_datetime")
 @frozen
-class Times:
+class TimeFormatter:
     """A formatter for timestamps (seconds since the epoch) in local time or UTC."""
 
     is_utc: bool = False
     zone: tzinfo | None = None
     """The local time zone, or None for the system's."""
 
-    def toggled(self) -> Times:
+    def toggled(self) -> TimeFormatter:
         """Return a copy that is switched between UTC and local time."""
         return replace(self, is_utc=not self.is_utc)
 
@@ -44,7 +44,7 @@ class Times:
 
     def short(self, at: float, now: float) -> str:
         """Format a timestamp in at most eight cells: `13:58:29` today, `Nov 12` this year, or else `2024-11`."""
-        if at > LATEST_S:
+        if at > MAX_TIMESTAMP_S:
             return "?"
         when, today = self.to_datetime(at), self.to_datetime(now)
         if when.date() == today.date():
@@ -59,7 +59,7 @@ class Times:
         """Format a timestamp in at most twelve cells: `13:58:29.002` today, `Nov 12 13:58` this year, or else
         `2024-11-12`.
         """
-        if at > LATEST_S:
+        if at > MAX_TIMESTAMP_S:
             return "?"
         when, today = self.to_datetime(at), self.to_datetime(now)
         if when.date() == today.date():

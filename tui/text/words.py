@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.cluster.health import Health, PartitionClass
+from ktui.adapters.cluster.health import PartitionClass, PartitionHealth
 from ktui.adapters.cluster.model import BrokerState, Mode
-from ktui.widgets.text.cells import Run, Tone
+from ktui.widgets.text.cells import TextRun, Tone
 
-MODE_WORD: Final = {
+MODE_LABELS: Final = {
     Mode.KRAFT: "KRaft",
     Mode.ZOOKEEPER: "ZooKeeper",
     Mode.MIGRATING: "migrating to KRaft",
     Mode.UNKNOWN: "mode unknown",
 }
 
-CLASS_WORD: Final = {
+PARTITION_CLASS_LABELS: Final = {
     PartitionClass.OFFLINE: "offline",
     PartitionClass.UNDER_MIN_ISR: "under min ISR",
     PartitionClass.AT_MIN_ISR: "at min ISR",
@@ -38,30 +38,30 @@ STATE_TONE: Final = {
     BrokerState.MISSING: Tone.BAD,
 }
 
-STATE_WORD: Final = {
+BROKER_STATE_LABELS: Final = {
     BrokerState.UP: "up",
     BrokerState.FENCED: "fenced",
     BrokerState.SHUTTING_DOWN: "shutting down",
     BrokerState.MISSING: "missing",
 }
 
-STATE_SIGN: Final = {
+BROKER_STATE_SYMBOLS: Final = {
     BrokerState.UP: "●",
     BrokerState.FENCED: "▲",
     BrokerState.SHUTTING_DOWN: "▼",
     BrokerState.MISSING: "✕",
 }
 
-CONTROLLER_SIGN: Final = "◆"
-NOT_LOADED_WORD: Final = "not loaded"
+CONTROLLER_SYMBOL: Final = "◆"
+NOT_LOADED_LABEL: Final = "not loaded"
 
 
-def class_run(which: PartitionClass) -> Run:
+def partition_class_text(which: PartitionClass) -> TextRun:
     """Return the styled label of a partition health class, such as `under-replicated`."""
-    return Run(CLASS_WORD[which], CLASS_TONE[which])
+    return TextRun(PARTITION_CLASS_LABELS[which], CLASS_TONE[which])
 
 
-def health_run(health: Health) -> Run:
+def topic_health_text(health: PartitionHealth) -> TextRun:
     """Return a topic's worst partition class and its count as styled text.
 
     If no partition is unhealthy, the text reports unloaded partitions, unknown ISRs or reassignments, or else
@@ -69,14 +69,14 @@ def health_run(health: Health) -> Run:
     """
     worst = health.worst
     if worst is not PartitionClass.OK:
-        return Run(f"{health.of_class(worst):,} {CLASS_WORD[worst]}", CLASS_TONE[worst])
+        return TextRun(f"{health.of_class(worst):,} {PARTITION_CLASS_LABELS[worst]}", CLASS_TONE[worst])
     if health.not_loaded:
-        return Run(f"{health.not_loaded:,} {NOT_LOADED_WORD}", Tone.MUTED)
+        return TextRun(f"{health.not_loaded:,} {NOT_LOADED_LABEL}", Tone.MUTED)
     if health.without_replicas:
-        return Run("ISR unknown", Tone.MUTED)
+        return TextRun("ISR unknown", Tone.MUTED)
     if health.moving:
-        return Run(f"{health.moving:,} reassigning", Tone.MUTED)
-    return Run("ok", Tone.MUTED)
+        return TextRun(f"{health.moving:,} reassigning", Tone.MUTED)
+    return TextRun("ok", Tone.MUTED)
 
 
 ABSENT: Final = "<null>"

@@ -30,7 +30,7 @@ processes inherit it.
 """
 
 
-def charset_for(wants_ascii: bool | None = None, environ: Mapping[str, str] | None = None) -> Charset:
+def detect_charset(wants_ascii: bool | None = None, environ: Mapping[str, str] | None = None) -> Charset:
     """Choose the character set from KTUI_ASCII, then `wants_ascii`, and finally the locale and TERM."""
     env = os.environ if environ is None else environ
     if env.get(ASCII_VARIABLE):

@@ -26,7 +26,7 @@ _SAFE_MESSAGE_ERRORS: Final = (
 _PATH: Final = re.compile(r"""(?<![\w.])/[^\s'")]+""")
 
 
-def crashed(error: BaseException, *, folder: Path | None = None) -> str:
+def report_crash(error: BaseException, *, folder: Path | None = None) -> str:
     """Log the error, write a crash report and return the message to print.
 
     `folder` defaults to the user's state directory.
@@ -45,7 +45,7 @@ def crashed(error: BaseException, *, folder: Path | None = None) -> str:
     )
 
 
-def report_of(error: BaseException) -> str:
+def format_crash_report(error: BaseException) -> str:
     """Return the text of the crash report, with versions, error types and code locations.
 
     The report has no values or arguments, and nothing from the environment except the terminal type.
@@ -121,7 +121,7 @@ def _write_report(error: BaseException, directory: Path) -> Path | None:
     try:
         directory.mkdir(parents=True, exist_ok=True)
         path.touch(mode=0o600, exist_ok=False)
-        path.write_text(report_of(error), encoding="utf-8")
+        path.write_text(format_crash_report(error), encoding="utf-8")
     except OSError:
         return None
     return path

@@ -12,23 +12,23 @@ from textual.app import App
 from textual.driver import Driver
 
 from ktui.adapters.common.yield_to_screen import ScreenPriority
-from ktui.widgets.output.keys_in_order import KeysInOrder
+from ktui.widgets.output.keys_in_order import OrderedKeysApp
 
 if TYPE_CHECKING:
-    from ktui.widgets.output.newest_frames import NewestFrames
+    from ktui.widgets.output.newest_frames import FlowControlledApp
 else:
     # Textual's private modules may move in a newer version. Its default drawing and input handling apply then.
     try:
-        from ktui.widgets.output.newest_frames import NewestFrames
+        from ktui.widgets.output.newest_frames import FlowControlledApp
     except ImportError:
-        NewestFrames = App
+        FlowControlledApp = App
 
 Result = TypeVar("Result")
 _TEXTUAL_ERROR_CODE: Final = 1
 """Textual's exit code for an uncaught error. ktui uses other codes."""
 
 
-class OwnApp(KeysInOrder[Result], NewestFrames[Result]):
+class BaseApp(OrderedKeysApp[Result], FlowControlledApp[Result]):
     """The base Textual application, with ordered key handling, a custom driver and crashes that leak no data."""
 
     def __init__(
@@ -49,10 +49,10 @@ class OwnApp(KeysInOrder[Result], NewestFrames[Result]):
         if driver_class.__name__ != "LinuxDriver":  # For example, the web driver.
             return driver_class
         try:
-            from ktui.tui.tty.own_driver import OwnDriver
+            from ktui.tui.tty.own_driver import BlockingInputDriver
         except ImportError:
             return driver_class
-        return OwnDriver
+        return BlockingInputDriver
 
     @property
     def failure(self) -> Exception | None:

@@ -19,9 +19,9 @@ from textual.drivers.linux_driver import LinuxDriver
 
 from ktui.tui.tty import terminal
 
-LAST_S: Final = 0.1
+FINAL_READ_TIMEOUT_S: Final = 0.1
 """The time to wait for the terminal's last input at shutdown."""
-LOOK_AGAIN_S: Final = 0.1
+FALLBACK_POLL_INTERVAL_S: Final = 0.1
 """The polling interval if the parser does not expose the deadline of a pending escape sequence."""
 
 
@@ -52,7 +52,7 @@ class _SelectableEvent(Event):
         os.close(self._writer)
 
 
-class OwnDriver(LinuxDriver):
+class BlockingInputDriver(LinuxDriver):
     """A Linux terminal driver whose input thread blocks until there is input instead of polling."""
 
     def __init__(self, app: App[Any], **options: Any) -> None:
@@ -103,8 +103,8 @@ class OwnDriver(LinuxDriver):
 
         while not self.exit_event.is_set():
             # An escape byte can be the escape key or the start of a sequence.
-            due_at = getattr(parser, "_timeout_time", get_time() + LOOK_AGAIN_S)
+            due_at = getattr(parser, "_timeout_time", get_time() + FALLBACK_POLL_INTERVAL_S)
             if not read(sources, None if due_at is None else max(0.0, due_at - get_time())):
                 sources = sources[:1]
         if len(sources) > 1:
-            read([self.fileno], LAST_S)
+            read([self.fileno], FINAL_READ_TIMEOUT_S)

@@ -92,4 +92,4 @@ def _write(data: bytes) -> None:
 
 def _exit_on_signal(number: int, _: FrameType | None) -> None:
     """Restore the terminal and exit with the code for this signal."""
-    terminal.end_now(terminal.CODE_OF_SIGNAL[signal.Signals(number)])
+    terminal.exit_now(terminal.CODE_OF_SIGNAL[signal.Signals(number)])

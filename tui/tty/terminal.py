@@ -13,7 +13,7 @@ from collections.abc import Mapping, MutableMapping
 from typing import Any, Final, NoReturn, Protocol
 
 from ktui.adapters.common.exit_hooks import run_exit_hooks
-from ktui.adapters.common.garbage import collect_in_short_steps
+from ktui.adapters.common.garbage import collect_with_short_pauses
 
 HANGUP_CODE: Final = 129
 INTERRUPTED_CODE: Final = 130
@@ -37,9 +37,9 @@ _FEW_COLOURS: Final = (
     "cygwin",
     "cons25",
 )
-SWITCH_S: Final = 0.001
+THREAD_SWITCH_INTERVAL_S: Final = 0.001
 _FEED_STOP_TIMEOUT_S: Final = 1.0
-LATEST_S: Final = 3.0
+EXIT_DEADLINE_S: Final = 3.0
 """The time after which a process that is shutting down is forced to exit."""
 _RESTORE: Final = b"\x1b[?1000l\x1b[?1003l\x1b[?1015l\x1b[?1006l\x1b[?2004l\x1b[?1004l\x1b[?1049l\x1b[?25h"
 """The escape codes that turn off mouse, paste and focus reporting, leave the alternate screen and show the cursor."""
@@ -60,7 +60,7 @@ def is_served(environ: Mapping[str, str] | None = None) -> bool:
     return env.get("TEXTUAL_DRIVER", "").endswith(":WebDriver")
 
 
-def refusal(environ: Mapping[str, str] | None = None) -> str | None:
+def unsupported_terminal_reason(environ: Mapping[str, str] | None = None) -> str | None:
     """Return a message that explains why the console cannot run in this terminal, or None if it can."""
     env = os.environ if environ is None else environ
     if is_served(env):
@@ -85,14 +85,14 @@ def prepare(environ: MutableMapping[str, str] | None = None) -> None:
     env.setdefault("TEXTUAL_ANIMATIONS", "none")
 
 
-def favour_the_screen() -> None:
+def tune_for_responsiveness() -> None:
     """Shorten the thread switch interval and garbage collection pauses to keep the UI responsive.
 
     With the default interval and 200,000 partitions, the UI's event loop waited up to 5 ms for the feed's
     thread each time.
     """
-    sys.setswitchinterval(SWITCH_S)
-    collect_in_short_steps()
+    sys.setswitchinterval(THREAD_SWITCH_INTERVAL_S)
+    collect_with_short_pauses()
 
 
 def has_no_colour(environ: Mapping[str, str] | None = None) -> bool:
@@ -133,9 +133,9 @@ def abandon() -> NoReturn:
     _exit(HANGUP_CODE)
 
 
-def end_at_latest(code: int, within_s: float = LATEST_S) -> None:
+def schedule_forced_exit(code: int, within_s: float = EXIT_DEADLINE_S) -> None:
     """Start a timer that ends the process after `within_s` seconds, even if a write to the terminal blocks forever."""
-    timer = threading.Timer(within_s, end_now, args=(code,))
+    timer = threading.Timer(within_s, exit_now, args=(code,))
     timer.daemon = True
     timer.start()
 
@@ -155,7 +155,7 @@ def restore_screen() -> None:
         os.set_blocking(2, True)
 
 
-def end_now(code: int) -> NoReturn:
+def exit_now(code: int) -> NoReturn:
     """Restore the terminal, if it is still there, and end the process."""
     if not is_lost():
         restore_mode()

@@ -12,16 +12,16 @@ from ktui.tui.tty import terminal
 
 log = logging.getLogger("ktui")
 
-Tell = Callable[[str], None]
+Notifier = Callable[[str], None]
 
 
-def note(error: BaseException, where: str) -> str:
+def log_unexpected_error(error: BaseException, where: str) -> str:
     """Log an unexpected error and return the message to show to the user."""
     log.error("unexpected error in %s", where, exc_info=error)
     return f"Unexpected {type(error).__name__} in {where}. See the log for details. The console is still running."
 
 
-def watch(loop: asyncio.AbstractEventLoop, tell: Tell) -> None:
+def install_error_handlers(loop: asyncio.AbstractEventLoop, tell: Notifier) -> None:
     """Install handlers for uncaught errors in asyncio tasks and threads, which would otherwise be lost.
 
     All such errors are logged. Task errors are also passed to `tell` as a message for the user.
@@ -31,7 +31,7 @@ def watch(loop: asyncio.AbstractEventLoop, tell: Tell) -> None:
         """Log an uncaught error from the event loop and notify the user."""
         error = context.get("exception")
         if isinstance(error, BaseException):
-            tell(note(error, "a background task"))
+            tell(log_unexpected_error(error, "a background task"))
         else:
             log.error("error in the event loop: %s", context.get("message"))
 
@@ -40,7 +40,9 @@ def watch(loop: asyncio.AbstractEventLoop, tell: Tell) -> None:
         # The thread that writes to the terminal dies when the terminal does. The heartbeat detects that.
         is_lost_terminal = isinstance(arguments.exc_value, OSError) and terminal.is_lost()
         if arguments.exc_value is not None and not is_lost_terminal:
-            note(arguments.exc_value, f"thread {arguments.thread.name if arguments.thread else '?'}")
+            log_unexpected_error(
+                arguments.exc_value, f"thread {arguments.thread.name if arguments.thread else '?'}"
+            )
 
     loop.set_exception_handler(handle_loop_error)
     threading.excepthook = handle_thread_error

@@ -9,24 +9,24 @@ from textual import on
 from textual.widget import Widget
 
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.rebuild import Rebuild
+from ktui.tui.lists.rebuild import IncrementalRebuilder
 from ktui.tui.lists.slices import Steps
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width
 
-MOST_OF_TABLE: Final = 0.6
+MAX_TABLE_SHARE: Final = 0.6
 """The largest share of the height that the table can use while the detail panel is shown.
 
 A table that needs more takes the full height, unless the view sets `KEEPS_DETAILS`.
 """
-BLANK: Final = 1
+SPACER_HEIGHT: Final = 1
 
 
-class Details(LinesPanel):
+class DetailPanel(LinesPanel):
     """A panel that calls `make` whenever it is resized, so that its lines can be rebuilt to fit."""
 
     def __init__(self, make: Callable[[], None]) -> None:
@@ -45,9 +45,11 @@ class DetailedTableView(TableView):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self.detail_panel = Details(self._refresh_details)
+        self.detail_panel = DetailPanel(self._refresh_details)
         self.detail_panel.display = False
-        self._detail_rebuilder: Rebuild[Sequence[Line]] = Rebuild(self, self.details, self.detail_panel.show)
+        self._detail_rebuilder: IncrementalRebuilder[Sequence[Line]] = IncrementalRebuilder(
+            self, self.details, self.detail_panel.show
+        )
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the detail lines for the selected row incrementally. The number of lines is not limited."""
@@ -73,9 +75,11 @@ class DetailedTableView(TableView):
     def _update_layout(self) -> None:
         """Divide the height between the table and the detail panel, and hide the panel if it does not fit."""
         rows = HEADER_HEIGHT + self.table.model.count
-        fits = rows <= MOST_OF_TABLE * self.size.height
+        fits = rows <= MAX_TABLE_SHARE * self.size.height
         shows_details = rows > HEADER_HEIGHT and (fits or self.KEEPS_DETAILS)
-        table_height = "1fr" if not shows_details else str(rows + BLANK) if fits else f"{MOST_OF_TABLE:.0%}"
+        table_height = (
+            "1fr" if not shows_details else str(rows + SPACER_HEIGHT) if fits else f"{MAX_TABLE_SHARE:.0%}"
+        )
         if table_height != str(self.table.styles.height).removesuffix(".0"):
             self.table.styles.height = table_height
         if self.detail_panel.display != shows_details:
@@ -93,7 +97,7 @@ class DetailedTableView(TableView):
         return self.detail_panel.size.height or self.size.height
 
 
-def heading(title: Sequence[Run], width: int) -> Line:
+def heading(title: Sequence[TextRun], width: int) -> Line:
     """Return a horizontal rule of `width` cells that contains a title."""
-    left = (Run("─ ", Tone.RULE), *title, Run(" "))
-    return (*left, Run("─" * max(0, width - cell_width(left)), Tone.RULE))
+    left = (TextRun("─ ", Tone.RULE), *title, TextRun(" "))
+    return (*left, TextRun("─" * max(0, width - cell_width(left)), Tone.RULE))

@@ -7,22 +7,22 @@ from typing import TYPE_CHECKING, Final, Generic, TypeVar
 
 from textual.widget import Widget
 
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.errors import AdapterError
 from ktui.aliases import method_aliases
-from ktui.tui.console.asking import on_feed
+from ktui.tui.console.asking import run_on_feed
 from ktui.tui.console.state import ConsoleState
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 T = TypeVar("T")
-RETRY_S: Final = 10.0
+MAX_RETRY_INTERVAL_S: Final = 10.0
 """The longest wait before a failed request is retried, regardless of its normal period."""
 
 
 @method_aliases(keep_fresh="refresh_if_due", make_stale="invalidate")
-class FreshReader(Generic[T]):
+class PeriodicReader(Generic[T]):
     """A cache for the result of one request, which is repeated when the owning view finds it out of date.
 
     `value` holds the last successful result. `error` holds the error of the last request, or None if it
@@ -34,7 +34,7 @@ class FreshReader(Generic[T]):
         state: ConsoleState,
         owner: Widget,
         changed: Callable[[], None],
-        ask: Callable[[Cluster], Awaitable[T]],
+        ask: Callable[[LiveCluster], Awaitable[T]],
         *,
         period_s: float,
         rests: float = 0.0,
@@ -66,7 +66,7 @@ class FreshReader(Generic[T]):
         """
         state, now = self._state, self._state.monotonic()
         period_s = max(self._period_s, self._duration_factor * self._last_duration_s)
-        period_s = period_s if self.error is None else min(period_s, RETRY_S)
+        period_s = period_s if self.error is None else min(period_s, MAX_RETRY_INTERVAL_S)
         period_s *= max(1.0, state.pace)
         is_refresh_requested = self._refreshes != state.refreshes
         is_fresh = (
@@ -89,20 +89,20 @@ class FreshReader(Generic[T]):
         """Return the seconds since the last successful request, or None if there has been none."""
         return None if self._received_at is None else self._state.monotonic() - self._received_at
 
-    def faults(self, what: str, where: str = "cluster") -> tuple[Fault, ...]:
+    def faults(self, what: str, where: str = "cluster") -> tuple[ReadFailure, ...]:
         """Return a read failure if the last request failed and `value` is therefore stale.
 
         Returns an empty tuple if there is no value, because the view's empty text then shows the error.
         """
         if self.error is None or self.value is None:
             return ()
-        return (Fault(what, where, str(self.error), self._failing_since),)
+        return (ReadFailure(what, where, str(self.error), self._failing_since),)
 
     async def _run_request(self) -> None:
         """Run the request on the feed's thread, store its result or error, and notify the owner."""
         started_at = self._state.monotonic()
         try:
-            self.value, self.error = await on_feed(self._state.feed, self._fetch), None
+            self.value, self.error = await run_on_feed(self._state.feed, self._fetch), None
             self._received_at = self._state.monotonic()
         except AdapterError as error:
             if self.error is None:

@@ -10,7 +10,7 @@ from ktui.widgets.text.fitting import text_width
 
 KeyEntry = tuple[str, str]
 """A key and the label shown next to it."""
-NOTHING_FIRST: Final[Mapping[str, str]] = {}
+NO_PRIORITY_KEYS: Final[Mapping[str, str]] = {}
 
 _COMMAND_ORDER: Final = (
     "next-problem", "step", "open", "follow", "next-tab", "why-here", "filter", "from", "leaders-only", "out-of-sync",
@@ -32,26 +32,26 @@ another resource of the listed type.
 _DELETE: Final = "delete"
 """The generic delete command. Where it is not offered, the hint for `create` is hidden as ambiguous."""
 _ALWAYS_SHOWN: Final = ("command", "help")
-WHILE_FILTERING: Final[tuple[KeyEntry, ...]] = (
+FILTER_KEY_HINTS: Final[tuple[KeyEntry, ...]] = (
     ("enter", "apply"), ("esc", "clear"), ("!text", "exclude"), ("~expr", "regular expression"),
 )  # fmt: skip
-WHILE_FILTERING_RECORDS: Final[tuple[KeyEntry, ...]] = (
+RECORD_FILTER_KEY_HINTS: Final[tuple[KeyEntry, ...]] = (
     ("key=K", "exact key"), ("word", "contains"), (".field > 1", "JSON"), ("partition=0", "(more in help)"),
     ("esc", "clear"),
 )  # fmt: skip
-WHILE_COMMANDING: Final[tuple[KeyEntry, ...]] = (
+COMMAND_LINE_KEY_HINTS: Final[tuple[KeyEntry, ...]] = (
     ("enter", "run"), ("tab", "complete"), ("↑ ↓", "history"), ("^p", "search commands"), ("esc", "cancel"),
 )  # fmt: skip
 _GAP: Final = 2
 
 
-def bar(
+def key_bar_entries(
     offered: Collection[str],
     keymap: Mapping[str, str],
     width: int,
     *,
     has_way_back: bool,
-    first: Mapping[str, str] = NOTHING_FIRST,
+    first: Mapping[str, str] = NO_PRIORITY_KEYS,
 ) -> tuple[KeyEntry, ...]:
     """Return the key hints that fit into `width` cells, most useful first. A wider bar never shows fewer.
 

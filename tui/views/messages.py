@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from textual.message import Message
 
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.page_stack import Location
 
 
-class Go(Message):
+class Navigate(Message):
     """A request to open another location. The current location stays in the navigation history."""
 
-    def __init__(self, place: Place) -> None:
+    def __init__(self, place: Location) -> None:
         super().__init__()
         self.place = place
 

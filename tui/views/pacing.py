@@ -10,15 +10,15 @@ from textual.widget import Widget
 
 from ktui.aliases import method_aliases
 
-QUICK_S: Final = 0.1
-RACING_S: Final = 0.25
+MIN_DRAW_INTERVAL_S: Final = 0.1
+FAST_SCROLL_INTERVAL_S: Final = 0.25
 """The interval between redraws while each redraw replaces every line, which is too fast to read anyway."""
-SLOWEST_S: Final = 2.0
+MAX_DRAW_INTERVAL_S: Final = 2.0
 _LATE_THRESHOLD_S: Final = 0.15
 
 
 @method_aliases(ask="request_draw")
-class Pacing:
+class DrawThrottle:
     """A rate limiter that coalesces redraw requests.
 
     A timer that fires late indicates an overloaded event loop, so the interval is then increased.
@@ -31,8 +31,8 @@ class Pacing:
         self._clock = clock
         self._timer: Timer | None = None
         self._due = 0.0
-        self._drawn_at = -SLOWEST_S
-        self.gap_s = QUICK_S
+        self._drawn_at = -MAX_DRAW_INTERVAL_S
+        self.gap_s = MIN_DRAW_INTERVAL_S
 
     def request_draw(self) -> None:
         """Draw now if the interval since the last redraw has elapsed, or schedule a single redraw for then."""
@@ -50,7 +50,7 @@ class Pacing:
         delay_s = self._clock() - self._due
         self._timer = None
         if delay_s > _LATE_THRESHOLD_S:
-            self.gap_s = min(SLOWEST_S, self.gap_s * 2)
+            self.gap_s = min(MAX_DRAW_INTERVAL_S, self.gap_s * 2)
         self.draw_now(is_late=delay_s > _LATE_THRESHOLD_S)
 
     def draw_now(self, *, is_late: bool = False) -> None:
@@ -58,5 +58,7 @@ class Pacing:
         is_too_fast = self._draw()
         self._drawn_at = self._clock()
         if not is_late:
-            normal_gap_s = RACING_S if is_too_fast else QUICK_S
-            self.gap_s = normal_gap_s if self.gap_s <= RACING_S else max(normal_gap_s, self.gap_s * 0.8)
+            normal_gap_s = FAST_SCROLL_INTERVAL_S if is_too_fast else MIN_DRAW_INTERVAL_S
+            self.gap_s = (
+                normal_gap_s if self.gap_s <= FAST_SCROLL_INTERVAL_S else max(normal_gap_s, self.gap_s * 0.8)
+            )

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from textual.containers import Vertical
 
 from ktui.aliases import method_aliases
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import BY_NAME
 from ktui.tui.console.state import ConsoleState
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from ktui.tui.views.view import View
 
 
-def view_of(screen: str, *, is_choice: bool = False) -> type[View]:
+def load_view_class(screen: str, *, is_choice: bool = False) -> type[View]:
     """Import and return the view class of a screen, or of its subject picker if `is_choice` is set."""
     definition = BY_NAME[screen]
     module, _, name = (definition.choice if is_choice else definition.view).rpartition(".")
@@ -29,7 +29,7 @@ def view_of(screen: str, *, is_choice: bool = False) -> type[View]:
 class Pages(Vertical):
     """A container that creates each view on first use, caches it and shows one view at a time."""
 
-    def __init__(self, state: ConsoleState, first: Place) -> None:
+    def __init__(self, state: ConsoleState, first: Location) -> None:
         self._state = state
         self._first = first
         self._views: dict[tuple[str, bool], View] = {}
@@ -39,10 +39,10 @@ class Pages(Vertical):
     def on_mount(self) -> None:
         self.view.show_location(self._first)
 
-    def _create_view(self, location: Place) -> View:
+    def _create_view(self, location: Location) -> View:
         """Create and cache the view for a location."""
         is_choice = _needs_picker(location)
-        view = view_of(location.screen, is_choice=is_choice)(self._state)
+        view = load_view_class(location.screen, is_choice=is_choice)(self._state)
         self._views[location.screen, is_choice] = view
         return view
 
@@ -51,7 +51,7 @@ class Pages(Vertical):
         for view in self._views.values():
             yield from view.pinned_topics()
 
-    async def show(self, place: Place, places: Sequence[Place] = ()) -> None:
+    async def show(self, place: Location, places: Sequence[Location] = ()) -> None:
         """Switch to the view for `place`, mounting it if necessary. `places` is the navigation history."""
         view = self._views.get((place.screen, _needs_picker(place)))
         if view is None:
@@ -66,6 +66,6 @@ class Pages(Vertical):
             view.show_location(place)
 
 
-def _needs_picker(location: Place) -> bool:
+def _needs_picker(location: Location) -> bool:
     """Return whether a location has no subject and its screen has a picker for choosing one."""
     return location.subject is None and bool(BY_NAME[location.screen].choice)

@@ -8,7 +8,7 @@ from textual import on
 from textual.widget import Widget
 
 from ktui.aliases import method_aliases
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.text.sanitise import safe
@@ -18,7 +18,7 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import EMPTY_MODEL
-from ktui.widgets.text.cells import Line, Run, Tone, plain
+from ktui.widgets.text.cells import Line, TextRun, Tone, plain
 
 
 @method_aliases(begin="set_subject")
@@ -53,7 +53,7 @@ class TabbedView(View):
             table.show(EMPTY_MODEL)
             table.move_to_index(0)
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Show the location's resource, and activate the tab named by its `aspect` if there is one."""
         if str(place.subject) != self.subject:
             self.set_subject(str(place.subject))
@@ -79,7 +79,7 @@ class TabbedView(View):
         for tab, table in self.tables.items():
             table.display = tab == self.tab
         names = (
-            Run(f"[{tab}]", Tone.ACCENT) if tab == self.tab else Run(f" {tab} ", Tone.MUTED)
+            TextRun(f"[{tab}]", Tone.ACCENT) if tab == self.tab else TextRun(f" {tab} ", Tone.MUTED)
             for tab in self.tables
         )
         self._tab_line.show([StatusSegment(tuple(names)), StatusSegment(note, grow_right=True)])

@@ -9,20 +9,20 @@ from textual import on
 from textual.widget import Widget
 
 from ktui.aliases import method_aliases
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.cells.rates import IN_TABLES, SparkWidths
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
-from ktui.tui.lists.rebuild import Rebuild
+from ktui.tui.lists.rebuild import IncrementalRebuilder
 from ktui.tui.lists.slices import Steps
-from ktui.tui.text.verdict import NO_TOPIC_SEEN
+from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
 from ktui.tui.views.messages import OthersInSight
 from ktui.tui.views.view import View
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone, plain
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone, plain
 
-SAME_ROWS_S = 10.0
+MAX_ROW_AGE_S = 10.0
 """The interval at which rows are rebuilt even if nothing changed, so that idle topics' sparklines fill up."""
 
 
@@ -54,9 +54,9 @@ class TableView(View):
         """The keys of the marked rows, including rows that are not visible."""
         self.table = BigTable(self.COLUMNS, sort=self.effective_sort)
         self.table.can_mark = self.CAN_MARK
-        self.rebuild: Rebuild[RowModel] = Rebuild(self, self.build, self.show_model)
+        self.rebuild: IncrementalRebuilder[RowModel] = IncrementalRebuilder(self, self.build, self.show_model)
         self._built_from = (state.rates, state.groups)
-        self._built_at = -SAME_ROWS_S
+        self._built_at = -MAX_ROW_AGE_S
         self._changes_done = state.changes_done
         self._has_new_filter = False
 
@@ -109,7 +109,7 @@ class TableView(View):
         if not self.name_filter.is_empty:
             return self.name_filter.no_match_message
         if self.state.snapshot.sees_no_topic:
-            return NO_TOPIC_SEEN
+            return NO_VISIBLE_TOPICS_MESSAGE
         return "Nothing to show."
 
     def update_view(self) -> None:
@@ -129,7 +129,7 @@ class TableView(View):
         if (
             self.has_time_dependent_rows
             or not is_same
-            or self.state.monotonic() - self._built_at >= SAME_ROWS_S
+            or self.state.monotonic() - self._built_at >= MAX_ROW_AGE_S
         ):
             self.update_view()
         else:
@@ -145,7 +145,7 @@ class TableView(View):
         super().update_view()
         self.rebuild.request(from_start=True)
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Fit the columns to the terminal and show the view at the given location."""
         self._fit_columns()
         super().show_location(place)
@@ -188,13 +188,13 @@ class TableView(View):
             return ()
         column, is_descending = self.effective_sort
         title = next((spec.title for spec in self.COLUMNS if spec.key == column), column).strip().lower()
-        return (Run(f"sort: {title} {'↓' if is_descending else '↑'}", Tone.MUTED),)
+        return (TextRun(f"sort: {title} {'↓' if is_descending else '↑'}", Tone.MUTED),)
 
     def mark_remark(self) -> Line:
         """Return the title-line note that counts the marked rows and the marked rows that are hidden."""
         if hidden := len(self.marks) - len(self.effective_marks):
-            return (Run(f"{len(self.effective_marks):,} marked, {hidden:,} hidden", Tone.WARN),)
-        return (Run(f"{len(self.marks):,} marked", Tone.ACCENT),) if self.marks else ()
+            return (TextRun(f"{len(self.effective_marks):,} marked, {hidden:,} hidden", Tone.WARN),)
+        return (TextRun(f"{len(self.marks):,} marked", Tone.ACCENT),) if self.marks else ()
 
     @property
     def effective_marks(self) -> frozenset[Hashable]:

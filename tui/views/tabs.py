@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.problems.book import ProblemsView
+from ktui.adapters.problems.book import ProblemsSnapshot
 from ktui.adapters.problems.model import Problem, Severity
-from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineView
+from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui.actions.commands import BY_NAME, key_text
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.actions.screens import NUMBERED
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.problems.words import SEVERITY_TONE
 from ktui.tui.text.formats import number
 from ktui.widgets.bars.tab_bar import Tab, TabBar
-from ktui.widgets.text.cells import Run, Tone
+from ktui.widgets.text.cells import TextRun, Tone
 
 _NUMBERED_NAMES: Final = frozenset(screen.name for screen in NUMBERED)
 
@@ -26,16 +26,18 @@ _NUMBERED_NAMES: Final = frozenset(screen.name for screen in NUMBERED)
 class ScreenTabs(TabBar):
     """The tab bar that lists the numbered screens."""
 
-    def update_tabs(self, state: ConsoleState, offered: Collection[str], places: Sequence[Place]) -> None:
+    def update_tabs(self, state: ConsoleState, offered: Collection[str], places: Sequence[Location]) -> None:
         """Refresh the tabs, their badges and the active tab. `places` is the navigation history."""
-        badges = news_of(state.problems, state.timeline)
+        badges = tab_badges(state.problems, state.timeline)
         useful = {
             screen.name for screen in NUMBERED if screen.name in offered and screen.is_useful(state.picture)
         }
-        self.show(tabs(useful, state.settings.keymap, badges), current_tab(places))
+        self.show(build_tabs(useful, state.settings.keymap, badges), current_tab(places))
 
 
-def tabs(offered: Collection[str], keymap: Mapping[str, str], news: Mapping[str, Run]) -> tuple[Tab, ...]:
+def build_tabs(
+    offered: Collection[str], keymap: Mapping[str, str], news: Mapping[str, TextRun]
+) -> tuple[Tab, ...]:
     """Return a tab for each numbered screen in `offered`, with its key and its badge from `news`.
 
     Not every screen is always offered. For example, a replay has no records.
@@ -47,7 +49,7 @@ def tabs(offered: Collection[str], keymap: Mapping[str, str], news: Mapping[str,
     )
 
 
-def current_tab(places: Sequence[Place]) -> str | None:
+def current_tab(places: Sequence[Location]) -> str | None:
     """Return the tab to highlight for a navigation history, or None if no location belongs to a tab.
 
     A screen without a tab highlights the tab that the user came from.
@@ -56,7 +58,7 @@ def current_tab(places: Sequence[Place]) -> str | None:
     return next((name for name in names if name in _NUMBERED_NAMES), None)
 
 
-def news_of(problems: ProblemsView, timeline: TimelineView = EMPTY_TIMELINE) -> dict[str, Run]:
+def tab_badges(problems: ProblemsSnapshot, timeline: TimelineSnapshot = EMPTY_TIMELINE) -> dict[str, TextRun]:
     """Return the count of problems or ongoing events for each screen that has any, keyed by screen name."""
     badges = {
         screen.name: _problem_badge(problems.of(*screen.problems)) for screen in NUMBERED if screen.problems
@@ -66,15 +68,15 @@ def news_of(problems: ProblemsView, timeline: TimelineView = EMPTY_TIMELINE) -> 
     return {screen: run for screen, run in badges.items() if run is not None}
 
 
-def _problem_badge(problems: Sequence[Problem]) -> Run | None:
+def _problem_badge(problems: Sequence[Problem]) -> TextRun | None:
     """Return the number of problems in the colour of the worst severity, or None if there are none."""
     if not problems:
         return None
     is_critical = any(problem.severity is Severity.RED for problem in problems)
-    return Run(number(len(problems)), SEVERITY_TONE[Severity.RED if is_critical else Severity.AMBER])
+    return TextRun(number(len(problems)), SEVERITY_TONE[Severity.RED if is_critical else Severity.AMBER])
 
 
-def _event_badge(timeline: TimelineView) -> Run | None:
+def _event_badge(timeline: TimelineSnapshot) -> TextRun | None:
     """Return the number of unresolved event groups, or None if there are none."""
     open_count = sum(group.is_open for group in timeline.stories)
-    return Run(number(open_count), Tone.WARN) if open_count else None
+    return TextRun(number(open_count), Tone.WARN) if open_count else None

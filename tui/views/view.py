@@ -14,30 +14,30 @@ from textual.containers import Vertical
 from textual.widget import Widget
 from textual.worker import Worker, WorkerState
 
-from ktui.adapters.cluster.model import INTERNAL_TOPIC, Fault
-from ktui.adapters.groups.view import NOTHING, Wanted
-from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.cluster.model import INTERNAL_TOPIC, ReadFailure
+from ktui.adapters.groups.view import NO_INTEREST, GroupInterest
+from ktui.adapters.live.picture import ClusterState
 from ktui.aliases import method_aliases
-from ktui.tui.actions.command_kinds import NotUnderstood
+from ktui.tui.actions.command_kinds import CommandError
 from ktui.tui.actions.commands import BY_NAME
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.text.faults import SHOWN, fault_lines
+from ktui.tui.text.faults import DEFAULT_FAILURE_LINES, read_failure_lines
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.breadcrumbs import breadcrumb_line
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.keys import NOTHING_FIRST, WHILE_FILTERING, KeyEntry
+from ktui.tui.views.keys import FILTER_KEY_HINTS, NO_PRIORITY_KEYS, KeyEntry
 from ktui.tui.views.messages import OffersChanged, TaskFailed
 from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
-from ktui.widgets.output.keys_in_order import KeysInOrder
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.output.keys_in_order import OrderedKeysApp
+from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width
 
-OF_CONTROLLER: Final = frozenset({"reassignments"})
+CONTROLLER_DEPENDENT_READS: Final = frozenset({"reassignments"})
 """The reads that are expected to fail while the cluster has no controller."""
 
 
@@ -70,11 +70,11 @@ class View(Vertical):
 
     ABOUT: ClassVar[HelpPage]
     """The help page for this screen."""
-    FILTER_HINTS: ClassVar[tuple[KeyEntry, ...]] = WHILE_FILTERING
+    FILTER_HINTS: ClassVar[tuple[KeyEntry, ...]] = FILTER_KEY_HINTS
     """The hints shown while the user types a filter after `/`."""
-    KEYS: ClassVar[Mapping[str, str]] = NOTHING_FIRST
+    KEYS: ClassVar[Mapping[str, str]] = NO_PRIORITY_KEYS
     """The commands that the key bar lists first, mapped to their labels in this view."""
-    FAULTS_SHOWN: ClassVar[int] = SHOWN
+    FAULTS_SHOWN: ClassVar[int] = DEFAULT_FAILURE_LINES
     """The maximum number of read failures listed below the content."""
 
     def __init__(self, state: ConsoleState) -> None:
@@ -83,7 +83,7 @@ class View(Vertical):
         self.title_line = StatusLine(classes="title")
         self.fault_panel = LinesPanel(wrap=True, classes="faults")
         self.is_shown = False
-        self.places: Sequence[Place] = ()
+        self.places: Sequence[Location] = ()
         """The navigation history, ending with the current location."""
         self._input_count_when_shown = 0
         self._last_commands: tuple[frozenset[str], Mapping[str, str]] = (frozenset(), self.KEYS)
@@ -97,7 +97,7 @@ class View(Vertical):
         """Return the widgets to place between the title line and the read failures."""
         raise NotImplementedError
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Make the view visible at the given location, refresh it and focus its content."""
         self._input_count_when_shown = self._input_count
         self.is_shown = True
@@ -130,14 +130,14 @@ class View(Vertical):
         self.update_view()
 
     @property
-    def cluster_state(self) -> ClusterPicture:
+    def cluster_state(self) -> ClusterState:
         """Return the cluster state that is being displayed."""
         return self.state.picture
 
     @property
     def _input_count(self) -> int:
         """Return the number of key presses and clicks that the application has received."""
-        return self.app.inputs if isinstance(self.app, KeysInOrder) else 0
+        return self.app.inputs if isinstance(self.app, OrderedKeysApp) else 0
 
     @property
     def is_untouched(self) -> bool:
@@ -187,9 +187,9 @@ class View(Vertical):
         """Return the names of the topics that are currently visible in this view."""
         return ()
 
-    def wanted_groups(self) -> Wanted:
+    def wanted_groups(self) -> GroupInterest:
         """Return the consumer group data that must be polled for this view."""
-        return NOTHING
+        return NO_INTEREST
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the commands that the key bar lists first, mapped to their labels. The default is `KEYS`."""
@@ -202,14 +202,14 @@ class View(Vertical):
     def select_row_for(self, command: str) -> None:
         """Move the cursor to a row that recommends `command`, if the command does not apply to the selected row."""
 
-    def location_for_command(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Location | None:
         """Return the location that `command` opens from the selected row, or None to use the command's default."""
         return None
 
-    def history_location(self) -> Place | None:
+    def history_location(self) -> Location | None:
         """Return the location of the selected resource's history, or None if it has no history."""
         topic = self.current_topic()
-        return None if topic is None else Place(ScreenName.TOPIC, topic, "history")
+        return None if topic is None else Location(ScreenName.TOPIC, topic, "history")
 
     def current_selection(self) -> Selection:
         """Return the selected resources, which a change command would apply to."""
@@ -255,7 +255,7 @@ class View(Vertical):
         Raises `CommandError` if the view does not support the command.
         """
         screen = "Problems" if name == "put-off" else "Records"
-        raise NotUnderstood(f"{BY_NAME[name].display_name} works only on the {screen} screen.")
+        raise CommandError(f"{BY_NAME[name].display_name} works only on the {screen} screen.")
 
     def change_pace(self, factor: float) -> str | None:
         """Adjust the view's own read rate and return a message, or None if the change applies to the whole console.
@@ -273,22 +273,22 @@ class View(Vertical):
         is_right = cell_width(title) + cell_width(filtered) > 2 * self.available_width // 3
         segments = [StatusSegment(title), StatusSegment(filtered, grow_right=is_right)]
         if filtered and not is_right:
-            segments.append(StatusSegment((Run("esc to clear", Tone.MUTED),), rank=2))
+            segments.append(StatusSegment((TextRun("esc to clear", Tone.MUTED),), rank=2))
         segments.append(StatusSegment(breadcrumb_line(self.places), rank=1, grow_right=True))
         segments += [StatusSegment(remark, grow_right=True) for remark in self.remarks()]
         self.title_line.show(segments)
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the read failures to display, except those caused by a problem that is already reported."""
         snapshot = self.state.snapshot
-        expected = OF_CONTROLLER if snapshot.has_no_controller else frozenset()
+        expected = CONTROLLER_DEPENDENT_READS if snapshot.has_no_controller else frozenset()
         return [
             fault for fault in snapshot.faults if fault.what not in expected and fault.what != INTERNAL_TOPIC
         ]
 
     def show_faults(self) -> None:
         """Update the panel below the content with the read failures, or with the connection error if there is one."""
-        lines = fault_lines(self.faults(), self.state.now(), self.FAULTS_SHOWN)
+        lines = read_failure_lines(self.faults(), self.state.now(), self.FAULTS_SHOWN)
         snapshot = self.state.snapshot
         is_disconnected = (
             snapshot.is_unanswered or snapshot.reaches_other_cluster or not snapshot.brokers_loaded
@@ -296,7 +296,7 @@ class View(Vertical):
         error = self.state.feed.last_error() if is_disconnected else None
         self.fault_panel.set_class(error is not None and not snapshot.brokers_loaded, "-unconnected")
         if error:
-            lines = ((Run(f"▲ {safe(error)}", Tone.WARN),), (Run(self._recovery_hint(), Tone.MUTED),))
+            lines = ((TextRun(f"▲ {safe(error)}", Tone.WARN),), (TextRun(self._recovery_hint(), Tone.MUTED),))
         if self.fault_panel.display != bool(lines):
             self.fault_panel.display = bool(lines)
         if lines != self.fault_panel.lines:

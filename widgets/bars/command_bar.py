@@ -12,15 +12,15 @@ from textual.suggester import Suggester
 
 from ktui.widgets.bars.prompt_bar import PromptBar
 from ktui.widgets.forms.line_input import LineInput
-from ktui.widgets.text.cells import Run, Tone, line
+from ktui.widgets.text.cells import TextRun, Tone, line
 
-KEPT_COMMANDS = 100
-NOTED_COMPLETIONS = 8
+MAX_HISTORY_LENGTH = 100
+MAX_LISTED_COMPLETIONS = 8
 
 Suggest = Callable[[str], list[str]]
 
 
-class FirstCompletion(Suggester):
+class FirstCompletionSuggester(Suggester):
     """A suggester that shows the rest of the first matching completion after the cursor."""
 
     def __init__(self, suggest: Suggest) -> None:
@@ -84,7 +84,7 @@ class CommandBar(PromptBar):
 
     def make_input(self) -> LineInput:
         """Create an input that suggests the first completion inline."""
-        return LineInput(suggester=FirstCompletion(self._suggest))
+        return LineInput(suggester=FirstCompletionSuggester(self._suggest))
 
     def open(self, text: str = "") -> None:
         """Show the bar with `text` filled in, and list its completions."""
@@ -130,16 +130,16 @@ class CommandBar(PromptBar):
         """Compute the completions of `text` and list the first few beside the input."""
         self._completions = self._suggest(text)
         self._completion_index = -1
-        shown = self._completions[:NOTED_COMPLETIONS]
+        shown = self._completions[:MAX_LISTED_COMPLETIONS]
         more = " …" if len(self._completions) > len(shown) else ""
-        self.set_note(line(Run("  ".join(shown) + more, Tone.MUTED)) if shown else ())
+        self.set_note(line(TextRun("  ".join(shown) + more, Tone.MUTED)) if shown else ())
 
     def _add_to_history(self, command: str) -> None:
         """Append a command to the history, dropping any duplicate and the oldest entries."""
         if command in self._history:
             self._history.remove(command)
         self._history.append(command)
-        del self._history[:-KEPT_COMMANDS]
+        del self._history[:-MAX_HISTORY_LENGTH]
 
     @on(LineInput.Changed)
     def _handle_input_changed(self, event: LineInput.Changed) -> None:

@@ -8,7 +8,7 @@ from textual.binding import Binding
 from textual.events import Click
 
 from ktui.widgets.lines.line_widget import LineWidget
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width, text_width
 
 GAP = 2
@@ -16,10 +16,10 @@ GAP = 2
 
 def arrange(keys: Sequence[tuple[str, str]], width: int) -> Line:
     """Lay out (key, label) hints on one line, dropping the trailing hints that do not fit."""
-    runs: list[Run] = []
+    runs: list[TextRun] = []
     for key, label in keys:
-        entry = (Run(key, Tone.KEY), Run(f" {label}", Tone.MUTED))
-        longer = [*runs, *((Run(" " * GAP),) if runs else ()), *entry]
+        entry = (TextRun(key, Tone.KEY), TextRun(f" {label}", Tone.MUTED))
+        longer = [*runs, *((TextRun(" " * GAP),) if runs else ()), *entry]
         if cell_width(tuple(longer)) > width:
             break
         runs = longer

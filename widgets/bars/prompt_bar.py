@@ -11,7 +11,7 @@ from textual.widget import Widget
 
 from ktui.widgets.forms.line_input import LineInput
 from ktui.widgets.lines.line_widget import Note
-from ktui.widgets.text.cells import Line, Run, Tone, line
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 
 class PromptBar(Horizontal):
@@ -43,7 +43,7 @@ class PromptBar(Horizontal):
         return LineInput()
 
     def compose(self) -> ComposeResult:
-        yield Note(line(Run(self.PROMPT, Tone.KEY)), id="prompt")
+        yield Note(line(TextRun(self.PROMPT, Tone.KEY)), id="prompt")
         yield self._input
         yield self._note
 

@@ -9,7 +9,7 @@ from textual.message import Message
 
 from ktui.frozen import frozen
 from ktui.widgets.lines.line_widget import LineWidget
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width
 
 
@@ -25,7 +25,7 @@ class Tab:
     key: str
     title: str
     short: str
-    news: Run | None = None
+    news: TextRun | None = None
 
 
 @frozen
@@ -68,24 +68,24 @@ def _format_tab(tab: Tab, is_current: bool, tab_format: _TabFormat) -> tuple[str
     return tab.name, tuple(_tab_runs(tab, is_current, tab_format))
 
 
-def _tab_runs(tab: Tab, is_current: bool, tab_format: _TabFormat) -> Iterator[Run]:
+def _tab_runs(tab: Tab, is_current: bool, tab_format: _TabFormat) -> Iterator[TextRun]:
     """Yield the text runs of a tab's key, title and badge in the given format."""
     title = tab.short if tab_format.is_short else tab.title
     key, label = (Tone.CURRENT, Tone.CURRENT) if is_current else (Tone.KEY, Tone.MUTED)
-    yield Run(f" {tab.key}", key)
+    yield TextRun(f" {tab.key}", key)
     if not tab_format.has_news and tab.news is not None:
         # The badge replaces the space, so that a full line does not grow.
-        yield Run(_short_badge(tab.news.text), tab.news.tone)
+        yield TextRun(_short_badge(tab.news.text), tab.news.tone)
     elif tab_format.has_title or is_current:
-        yield Run(" ", label)
+        yield TextRun(" ", label)
     if tab_format.has_title or is_current:
-        yield Run(title, label)
+        yield TextRun(title, label)
     if tab_format.has_news:
-        yield Run(" ", Tone.CURRENT if is_current else Tone.NORMAL)
+        yield TextRun(" ", Tone.CURRENT if is_current else Tone.NORMAL)
         if tab.news is not None:
             yield tab.news
-            yield Run(" ")
-    yield Run(" " * tab_format.gap)
+            yield TextRun(" ")
+    yield TextRun(" " * tab_format.gap)
 
 
 def _short_badge(badge: str) -> str:
@@ -119,7 +119,7 @@ class TabBar(LineWidget):
         return tuple(run for _, runs in arrange(self._tabs, self._current, width) for run in runs)
 
     def on_click(self, event: events.Click) -> None:
-        """Post `Chosen` for the clicked tab."""
+        """Post `WatchTarget` for the clicked tab."""
         end = 0
         for name, runs in arrange(self._tabs, self._current, self.size.width):
             end += cell_width(runs)

@@ -9,19 +9,19 @@ from math import ceil
 from typing import Final
 
 from ktui.frozen import frozen
-from ktui.widgets.charts.chart_axes import clock, time_ticks, value_marks
-from ktui.widgets.charts.marks import Happening, marked, marks_between, placed_words
+from ktui.widgets.charts.chart_axes import time_ticks, to_datetime, value_axis_ticks
+from ktui.widgets.charts.marks import ChartEvent, markers_between, overlay_markers, place_labels
 from ktui.widgets.charts.sparklines import Glyphs
-from ktui.widgets.text.cells import Align, Line, Run, Tone
+from ktui.widgets.text.cells import Align, Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit, text_width
 
 Points = Sequence[tuple[float, float | None]]
 """Pairs of a Unix timestamp and the value in the second that ends then, oldest first."""
 ROWS_PER_SCALE_MARK: Final = 4
 CELLS_PER_TIME: Final = 14
-NEWEST_PART: Final = 0.1
+HIGHLIGHTED_FRACTION: Final = 0.1
 """The fraction of the curve, at its newest end, that is drawn brightly."""
-DOTS: Final = 4
+DOTS_PER_CELL: Final = 4
 """The number of dot rows in a Braille cell. Each cell has two dot columns."""
 _LEFT: Final = (0x00, 0x40, 0x44, 0x46, 0x47)
 _RIGHT: Final = (0x00, 0x80, 0xA0, 0xB0, 0xB8)
@@ -40,7 +40,7 @@ class AreaData:
     span_s: float
     number: Callable[[float], str]
     zone: tzinfo | None = None
-    happened: tuple[Happening, ...] = ()
+    happened: tuple[ChartEvent, ...] = ()
     """The events to mark, oldest first."""
 
 
@@ -52,7 +52,7 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
     """
     rows = height - 1
     highest = max((value for _, value in data.points if value is not None), default=0.0)
-    scale = value_marks(0.0, highest, max(2, rows // ROWS_PER_SCALE_MARK + 1))
+    scale = value_axis_ticks(0.0, highest, max(2, rows // ROWS_PER_SCALE_MARK + 1))
     label_width = max(text_width(data.number(mark)) for mark in scale) + 1
     cells = width - label_width
     if rows < 1 or cells < CELLS_PER_TIME:
@@ -61,21 +61,21 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
     end = ceil(data.end / cell_s) * cell_s
     start = end - cells * cell_s
     columns = _column_means(data.points, start, cell_s / 2, 2 * cells)
-    newest = round(cells * NEWEST_PART)
+    newest = round(cells * HIGHLIGHTED_FRACTION)
     labels = {round((1 - mark / scale[-1]) * (rows - 1)): data.number(mark) for mark in scale}
     tones = [Tone.PAST] * (cells - newest) + [Tone.ACCENT] * newest
-    marks = marks_between(data.happened, start, end, cells)
-    event_labels = placed_words(marks, cells, rows)
+    marks = markers_between(data.happened, start, end, cells)
+    event_labels = place_labels(marks, cells, rows)
     dots = [_height_in_dots(value, scale[-1], rows) for value in columns]
     stacks = [
         _cell_column(left, right, rows, glyphs) for left, right in zip(dots[::2], dots[1::2], strict=True)
     ]
     lines = []
     for row, row_text in enumerate(map("".join, zip(*stacks, strict=True))):
-        label = Run(fit(labels.get(row, ""), label_width - 1, Align.RIGHT) + " ", Tone.MUTED)
-        lines.append((label, *marked(row_text, tones, marks, event_labels[row])))
+        label = TextRun(fit(labels.get(row, ""), label_width - 1, Align.RIGHT) + " ", Tone.MUTED)
+        lines.append((label, *overlay_markers(row_text, tones, marks, event_labels[row])))
     ticks = _time_axis(start, end, cells, data.zone)
-    return (*lines, (Run(" " * label_width + ticks, Tone.MUTED),))
+    return (*lines, (TextRun(" " * label_width + ticks, Tone.MUTED),))
 
 
 def _column_means(points: Points, start: float, column_s: float, count: int) -> list[float | None]:
@@ -98,7 +98,7 @@ def _column_means(points: Points, start: float, column_s: float, count: int) -> 
 
 def _height_in_dots(value: float | None, top: float, rows: int) -> int:
     """Return the height of a column in Braille dots. Any non-zero value gets at least one dot."""
-    return max(1, round(value / top * rows * DOTS)) if value else 0
+    return max(1, round(value / top * rows * DOTS_PER_CELL)) if value else 0
 
 
 @lru_cache(maxsize=4_096)
@@ -107,7 +107,7 @@ def _cell_column(left: int, right: int, rows: int, glyphs: Glyphs) -> str:
 
     The result is cached because most columns are alike and stay on screen for minutes.
     """
-    floors = range((rows - 1) * DOTS, -1, -DOTS)
+    floors = range((rows - 1) * DOTS_PER_CELL, -1, -DOTS_PER_CELL)
     return "".join(
         _cell_character(_dots_in_cell(left, floor), _dots_in_cell(right, floor), glyphs) for floor in floors
     )
@@ -115,7 +115,7 @@ def _cell_column(left: int, right: int, rows: int, glyphs: Glyphs) -> str:
 
 def _dots_in_cell(height: int, floor: int) -> int:
     """Return how many dots of a column fall in the cell that starts `floor` dots up."""
-    return min(DOTS, max(0, height - floor))
+    return min(DOTS_PER_CELL, max(0, height - floor))
 
 
 def _cell_character(left: int, right: int, glyphs: Glyphs) -> str:
@@ -127,7 +127,7 @@ def _cell_character(left: int, right: int, glyphs: Glyphs) -> str:
 
 def _time_axis(start: float, end: float, cells: int, zone: tzinfo | None) -> str:
     """Return the time axis: labels under their ticks, and the exact end time on the right."""
-    last = f"{clock(end, zone):%H:%M:%S}"
+    last = f"{to_datetime(end, zone):%H:%M:%S}"
     line = ""
     for tick in time_ticks(start, end, cells // CELLS_PER_TIME, zone=zone):
         column = int((tick.at - start) / (end - start) * cells)

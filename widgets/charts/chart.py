@@ -19,14 +19,14 @@ from textual.timer import Timer
 from textual.widget import Widget
 
 from ktui.widgets.charts.chart_data import ChartData
-from ktui.widgets.charts.chart_picture import ChartPicture, PictureLine, chart_picture
+from ktui.widgets.charts.chart_picture import ChartLine, RenderedChart, render_chart
 from ktui.widgets.charts.plotting import Ink
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.tables.regions import line_regions
 from ktui.widgets.text.cells import Tone
 from ktui.widgets.text.fitting import text_width
-from ktui.widgets.text.painting import strip_of
-from ktui.widgets.text.tones import OWN_COLOURS, SERIES_COLOURS, ToneStyles, tone_css
+from ktui.widgets.text.painting import build_strip
+from ktui.widgets.text.tones import DEFAULT_EXPORT_COLOURS, SERIES_COLOURS, ToneStyles, tone_css
 
 SERIES_CLASS: Final = "chart--series-{}"
 SERIES_COUNT: Final = len(SERIES_COLOURS[""])
@@ -81,7 +81,7 @@ class Chart(Widget):
         self._data = data
         self._glyphs = glyphs
         self._pace_s = pace_s
-        self._rendered = ChartPicture(0, 0, ())
+        self._rendered = RenderedChart(0, 0, ())
         self._strips: tuple[Strip, ...] = ()
         self._drawn_at = -inf
         self._redraw_timer: Timer | None = None
@@ -100,7 +100,7 @@ class Chart(Widget):
         self._data = data
         if not self.size:
             # The widget is hidden. Discard the cached chart, which would be stale at the same size.
-            self._rendered = ChartPicture(0, 0, ())
+            self._rendered = RenderedChart(0, 0, ())
             return
         if self._redraw_timer is not None and not at_once:
             return
@@ -116,7 +116,7 @@ class Chart(Widget):
 
     def export_svg(self) -> str:
         """Return the displayed chart as an SVG document in the theme's colours."""
-        foreground, background = OWN_COLOURS[self.app.current_theme.dark]
+        foreground, background = DEFAULT_EXPORT_COLOURS[self.app.current_theme.dark]
         picture = self._plot_at_size(self.size or DEFAULT_SIZE)
         return svg_text(
             picture,
@@ -159,21 +159,21 @@ class Chart(Widget):
         if self._data is not None:
             self._drawn_at = time.monotonic()
 
-    def _plot_at_size(self, size: Size) -> ChartPicture:
+    def _plot_at_size(self, size: Size) -> RenderedChart:
         """Render the current data at the given size, or return an empty chart if there is no data."""
         if self._data is None:
-            return ChartPicture(size.width, size.height, ())
-        return chart_picture(self._data, size.width, size.height, glyphs=self._glyphs)
+            return RenderedChart(size.width, size.height, ())
+        return render_chart(self._data, size.width, size.height, glyphs=self._glyphs)
 
     def _build_strips(self) -> tuple[Strip, ...]:
         """Convert each line of the rendered chart to a strip."""
         return tuple(self._build_strip(line) for line in self._rendered.lines)
 
-    def _build_strip(self, line: PictureLine) -> Strip:
+    def _build_strip(self, line: ChartLine) -> Strip:
         """Convert a chart line to a styled strip, padded to the chart's width."""
         missing = self._rendered.width - sum(text_width(text) for text, _ in line)
         pieces = [(text, self._ink_style(ink)) for text, ink in line]
-        return strip_of([*pieces, (" " * missing, self._ink_style(Tone.MUTED))], self._rendered.width)
+        return build_strip([*pieces, (" " * missing, self._ink_style(Tone.MUTED))], self._rendered.width)
 
     def _ink_style(self, ink: Ink) -> Style:
         """Return the style of a tone or a series number."""
@@ -193,7 +193,7 @@ def _css_colour(colour: Color | None, fallback: str) -> str:
 
 
 # SVG export
-def svg_text(picture: ChartPicture, colour: Callable[[Ink], str], *, background: str) -> str:
+def svg_text(picture: RenderedChart, colour: Callable[[Ink], str], *, background: str) -> str:
     """Return a rendered chart as a self-contained SVG document.
 
     `colour` maps each ink to a CSS colour.
@@ -209,7 +209,7 @@ def svg_text(picture: ChartPicture, colour: Callable[[Ink], str], *, background:
     )
 
 
-def _svg_text_elements(picture: ChartPicture, colour: Callable[[Ink], str]) -> Iterator[str]:
+def _svg_text_elements(picture: RenderedChart, colour: Callable[[Ink], str]) -> Iterator[str]:
     """Yield an SVG `<text>` element for each group of adjacent words in the chart.
 
     Every character is positioned explicitly, so columns line up in any font.

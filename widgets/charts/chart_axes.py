@@ -15,7 +15,7 @@ MANTISSAS: Final = (1.0, 2.0, 2.5, 5.0, 10.0)
 MINUTE: Final = 60
 HOUR: Final = 3_600
 DAY: Final = 86_400
-OFFSETS_S: Final = 900
+ZONE_OFFSET_STEP_S: Final = 900
 """Time zone offsets are multiples of this many seconds."""
 TIME_STEPS_S: Final = (
     *(1, 2, 5, 10, 15, 30),
@@ -42,7 +42,7 @@ def short_number(value: float) -> str:
     return f"{value:.3g}" if size >= 0.001 or not size else f"{value:.0e}"
 
 
-def value_marks(lowest: float, highest: float, most: int) -> tuple[float, ...]:
+def value_axis_ticks(lowest: float, highest: float, most: int) -> tuple[float, ...]:
     """Return round, ascending tick values that span both zero and the given range.
 
     There are no more than `most` ticks where that is possible.
@@ -81,10 +81,10 @@ def _intraday_ticks(start: float, end: float, step: int, zone: tzinfo | None) ->
     This also holds across a daylight saving change.
     """
     ticks: list[float] = []
-    seconds = gcd(step, OFFSETS_S)
+    seconds = gcd(step, ZONE_OFFSET_STEP_S)
     timestamp = ceil(start / seconds) * float(seconds)
     while timestamp <= end:
-        local = clock(timestamp, zone)
+        local = to_datetime(timestamp, zone)
         if (local.hour * HOUR + local.minute * MINUTE + local.second) % step == 0:
             ticks.append(timestamp)
         timestamp += seconds
@@ -93,7 +93,9 @@ def _intraday_ticks(start: float, end: float, step: int, zone: tzinfo | None) ->
 
 def _midnight_ticks(start: float, end: float, days: int, zone: tzinfo | None) -> list[float]:
     """Return the timestamps of the local midnights in a range, `days` days apart."""
-    midnight = clock(start, zone).replace(hour=0, minute=0, second=0, microsecond=0, tzinfo=zone, fold=0)
+    midnight = to_datetime(start, zone).replace(
+        hour=0, minute=0, second=0, microsecond=0, tzinfo=zone, fold=0
+    )
     first = midnight.toordinal()
     later = ((midnight + timedelta(days=day)).timestamp() for day in count((-first) % days, days))
     return [mark for mark in takewhile(lambda mark: mark <= end, later) if mark >= start]
@@ -101,15 +103,15 @@ def _midnight_ticks(start: float, end: float, days: int, zone: tzinfo | None) ->
 
 def _time_label(timestamp: float, step: int, zone: tzinfo | None) -> str:
     """Format a tick as a date or a time of day, with the precision that the tick interval needs."""
-    local = clock(timestamp, zone)
+    local = to_datetime(timestamp, zone)
     if step >= DAY or (local.hour, local.minute, local.second) == (0, 0, 0):
         return f"{local:%m-%d}"
     return f"{local:%H:%M}" if step >= MINUTE else f"{local:%H:%M:%S}"
 
 
-def span_words(start: float, end: float, zone: tzinfo | None) -> tuple[str, ...]:
+def time_range_labels(start: float, end: float, zone: tzinfo | None) -> tuple[str, ...]:
     """Return labels for a time range from longest to shortest, each with the time zone's name."""
-    first, last = clock(start, zone), clock(end, zone)
+    first, last = to_datetime(start, zone), to_datetime(end, zone)
     dates = f"{first:%Y-%m-%d %H:%M:%S} to {last:%Y-%m-%d %H:%M:%S}"
     shorter = (f"{first:%m-%d %H:%M} to {last:%m-%d %H:%M}", f"{first:%m-%d} to {last:%m-%d}")
     if first.date() == last.date():
@@ -118,6 +120,6 @@ def span_words(start: float, end: float, zone: tzinfo | None) -> tuple[str, ...]
     return tuple(f"{label} {last.tzname()}" for label in (dates, *shorter))
 
 
-def clock(at: float, zone: tzinfo | None) -> datetime:
+def to_datetime(at: float, zone: tzinfo | None) -> datetime:
     """Convert a Unix timestamp to a datetime in `zone`, or in local time if `zone` is None."""
     return datetime.fromtimestamp(at, UTC).astimezone(zone)

@@ -8,9 +8,16 @@ from operator import itemgetter
 from string import ascii_lowercase
 from typing import Final
 
-from ktui.widgets.charts.chart_axes import AxisTick, time_ticks, value_marks
+from ktui.widgets.charts.chart_axes import AxisTick, time_ticks, value_axis_ticks
 from ktui.widgets.charts.chart_data import ChartData, Stretch
-from ktui.widgets.charts.marks import MARK, Mark, Words, marked, marks_between, placed_words
+from ktui.widgets.charts.marks import (
+    MARK,
+    EventLabels,
+    EventMarker,
+    markers_between,
+    overlay_markers,
+    place_labels,
+)
 from ktui.widgets.charts.plotting import AxesFrame, Curve, InkPiece, plot
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Tone
@@ -21,16 +28,16 @@ CELLS_PER_LETTER: Final = 18
 """The interval at which a curve repeats its letter, so that a letter is always nearby."""
 ROWS_PER_MARK: Final = 4
 CELLS_PER_TIME: Final = 12
-MOST_ROWS_OF_WORDS: Final = 2
+MAX_EVENT_LABEL_ROWS: Final = 2
 """The maximum number of rows for event labels above the curves."""
 
 
-def letter_of(number: int, count: int) -> str:
+def series_letter(number: int, count: int) -> str:
     """Return the letter that identifies a series without colour, or "" if it is the only series."""
     return ascii_lowercase[number % len(ascii_lowercase)] if count > 1 else ""
 
 
-def canvas(
+def render_plot_area(
     data: ChartData,
     shown: Sequence[Sequence[Stretch]],
     span: tuple[float, float],
@@ -42,16 +49,16 @@ def canvas(
     `shown` holds each series' gap-free stretches within `span`, and must contain at least one sample.
     """
     width, height = size
-    rows = min(sum(span[0] <= event.at for event in data.happened), MOST_ROWS_OF_WORDS)
+    rows = min(sum(span[0] <= event.at for event in data.happened), MAX_EVENT_LABEL_ROWS)
     y_ticks = _value_ticks(data, shown, height - rows)
     left = max(text_width(tick.label) for tick in y_ticks) + 1
     columns = width - left
     start, end = _column_aligned_span(*span, columns)
     half = (end - start) / (columns - 1) / 2
-    marks = marks_between(data.happened, start - half, end + half, columns)
+    marks = markers_between(data.happened, start - half, end + half, columns)
     label_lines = [
         _event_label_line(labels, marks, left, columns)
-        for labels in placed_words(marks, columns, rows)
+        for labels in place_labels(marks, columns, rows)
         if labels
     ]
     x_ticks = time_ticks(start, end, max(1, columns // CELLS_PER_TIME), zone=data.zone)
@@ -67,13 +74,17 @@ def canvas(
     return [*label_lines, *curve_lines, *plotted[-AXIS_LINES:]]
 
 
-def _event_label_line(labels: Words, marks: Sequence[Mark], left: int, columns: int) -> list[InkPiece]:
+def _event_label_line(
+    labels: EventLabels, marks: Sequence[EventMarker], left: int, columns: int
+) -> list[InkPiece]:
     """Return a line of event labels and markers, indented by `left` cells to clear the y axis."""
-    runs = marked(" " * columns, [Tone.MUTED] * columns, marks, labels)
+    runs = overlay_markers(" " * columns, [Tone.MUTED] * columns, marks, labels)
     return [(" " * left, Tone.MUTED), *((run.text, run.tone) for run in runs)]
 
 
-def _with_event_markers(line: Sequence[InkPiece], marks: Sequence[Mark], left: int) -> Iterator[InkPiece]:
+def _with_event_markers(
+    line: Sequence[InkPiece], marks: Sequence[EventMarker], left: int
+) -> Iterator[InkPiece]:
     """Yield a plotted line with event markers drawn in the cells that no curve occupies."""
     tones = {left + mark.column: mark.of.tone for mark in marks}
     begin = 0
@@ -92,7 +103,9 @@ def _value_ticks(data: ChartData, shown: Sequence[Sequence[Stretch]], height: in
     """Return labelled y-axis ticks that span all the visible samples."""
     values = [value for stretches in shown for stretch in stretches for _, value in stretch]
     max_ticks = max(2, (height - AXIS_LINES) // ROWS_PER_MARK + 1)
-    return [AxisTick(mark, data.number(mark)) for mark in value_marks(min(values), max(values), max_ticks)]
+    return [
+        AxisTick(mark, data.number(mark)) for mark in value_axis_ticks(min(values), max(values), max_ticks)
+    ]
 
 
 def _column_aligned_span(start: float, end: float, columns: int) -> tuple[float, float]:
@@ -130,7 +143,7 @@ def _build_curves(shown: Sequence[Sequence[Stretch]], start: float, column_s: fl
         curves.append(
             Curve(
                 [_relative_to(stretch, start) for stretch in thinned],
-                letter_of(number, count),
+                series_letter(number, count),
                 _relative_to(letters, start),
             )
         )

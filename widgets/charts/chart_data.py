@@ -10,7 +10,7 @@ from typing import Final
 
 from ktui.frozen import frozen
 from ktui.widgets.charts.chart_axes import short_number
-from ktui.widgets.charts.marks import Happening
+from ktui.widgets.charts.marks import ChartEvent
 from ktui.widgets.charts.sparklines import Values
 
 Stretch = list[tuple[float, float]]
@@ -71,7 +71,7 @@ class ChartData:
     """The formatter for numbers on the axis and in the legend."""
     note: str = ""
     empty_text: str = "No samples yet."
-    happened: tuple[Happening, ...] = ()
+    happened: tuple[ChartEvent, ...] = ()
     """Events that may explain the curves, oldest first."""
 
     def span(self) -> tuple[float, float] | None:

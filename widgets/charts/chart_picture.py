@@ -6,55 +6,55 @@ from collections.abc import Sequence
 from typing import Final
 
 from ktui.frozen import frozen
-from ktui.widgets.charts.chart_axes import span_words
-from ktui.widgets.charts.chart_canvas import canvas, letter_of
+from ktui.widgets.charts.chart_axes import time_range_labels
+from ktui.widgets.charts.chart_canvas import render_plot_area, series_letter
 from ktui.widgets.charts.chart_data import ChartData
-from ktui.widgets.charts.plotting import CannotPlot, InkPiece
+from ktui.widgets.charts.plotting import InkPiece, PlottingUnavailableError
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Align, Tone
 from ktui.widgets.text.fitting import cut, fit, text_width
 
-LEAST_WIDTH: Final = 32
-LEAST_HEIGHT: Final = 8
+MIN_WIDTH: Final = 32
+MIN_HEIGHT: Final = 8
 ROWS_PER_LEGEND_LINE: Final = 8
 SENTENCE_LINES: Final = 2
-APART: Final = 2
+ITEM_SPACING: Final = 2
 EARLIER_COLUMNS: Final = 3
-SIGN: Final = {Glyphs.BLOCKS: "━", Glyphs.ASCII: "*"}
-GAP_WORDS: Final = "no sample"
+LEGEND_SYMBOLS: Final = {Glyphs.BLOCKS: "━", Glyphs.ASCII: "*"}
+NO_SAMPLE_TEXT: Final = "no sample"
 _TO_ASCII: Final = str.maketrans("┤│┼└┬┴┘┐┌├─…━┊→", "||++++++++-~*:>")
 
-PictureLine = tuple[InkPiece, ...]
+ChartLine = tuple[InkPiece, ...]
 
 
 @frozen
-class ChartPicture:
+class RenderedChart:
     """A chart rendered as at most `height` lines of coloured text, none wider than `width`."""
 
     width: int
     height: int
-    lines: tuple[PictureLine, ...]
+    lines: tuple[ChartLine, ...]
 
     def text(self) -> str:
         """Return the chart as plain text without trailing spaces."""
         return "".join("".join(text for text, _ in line).rstrip() + "\n" for line in self.lines)
 
 
-def chart_picture(
+def render_chart(
     data: ChartData, width: int, height: int, *, glyphs: Glyphs = Glyphs.BLOCKS
-) -> ChartPicture:
+) -> RenderedChart:
     """Render a chart at the given size, or a message that explains why it cannot be drawn."""
     lines = _chart_lines(data, width, height, glyphs)[: max(0, height)]
     if glyphs is Glyphs.ASCII:
         lines = tuple(tuple((text.translate(_TO_ASCII), ink) for text, ink in line) for line in lines)
-    return ChartPicture(width, height, lines)
+    return RenderedChart(width, height, lines)
 
 
-def _chart_lines(data: ChartData, width: int, height: int, glyphs: Glyphs) -> tuple[PictureLine, ...]:
+def _chart_lines(data: ChartData, width: int, height: int, glyphs: Glyphs) -> tuple[ChartLine, ...]:
     """Return the title, legend and plot lines, or a message if the chart cannot be drawn."""
-    if width < LEAST_WIDTH or height < LEAST_HEIGHT:
+    if width < MIN_WIDTH or height < MIN_HEIGHT:
         return _message_lines(
-            data, f"The chart needs at least {LEAST_WIDTH}x{LEAST_HEIGHT} cells.", width, height
+            data, f"The chart needs at least {MIN_WIDTH}x{MIN_HEIGHT} cells.", width, height
         )
     span = data.span()
     if span is None:
@@ -70,31 +70,32 @@ def _chart_lines(data: ChartData, width: int, height: int, glyphs: Glyphs) -> tu
         *_legend_lines(data, width, max(1, height // ROWS_PER_LEGEND_LINE), glyphs),
     ]
     try:
-        plot_lines = canvas(data, shown, span, (width, height - len(head)), glyphs)
-    except CannotPlot as error:
+        plot_lines = render_plot_area(data, shown, span, (width, height - len(head)), glyphs)
+    except PlottingUnavailableError as error:
         return _message_lines(data, f"Cannot load the chart library: {error}", width, height)
     return (*head, *map(tuple, plot_lines))
 
 
-def _message_lines(data: ChartData, message: str, width: int, height: int) -> tuple[PictureLine, ...]:
+def _message_lines(data: ChartData, message: str, width: int, height: int) -> tuple[ChartLine, ...]:
     """Return the lines that show a message instead of the chart, under the title if there is space."""
-    title: PictureLine = ((cut(data.title, width), Tone.TITLE),)
-    message_line: PictureLine = ((cut(message, width), Tone.MUTED),)
+    title: ChartLine = ((cut(data.title, width), Tone.TITLE),)
+    message_line: ChartLine = ((cut(message, width), Tone.MUTED),)
     return (title, (), message_line) if height > SENTENCE_LINES else (message_line,)
 
 
-def _title_line(data: ChartData, span: tuple[float, float], width: int) -> PictureLine:
+def _title_line(data: ChartData, span: tuple[float, float], width: int) -> ChartLine:
     """Return the title line, with the longest time range label that fits on the right."""
     title = f"{data.title}  {data.note}" if data.note else data.title
-    labels = span_words(*span, data.zone)
+    labels = time_range_labels(*span, data.zone)
     times = next(
-        (label for label in labels if text_width(title) + APART + text_width(label) <= width), labels[-1]
+        (label for label in labels if text_width(title) + ITEM_SPACING + text_width(label) <= width),
+        labels[-1],
     )
-    title = cut(title, width - text_width(times) - APART)
+    title = cut(title, width - text_width(times) - ITEM_SPACING)
     return (title, Tone.TITLE), (fit(times, width - text_width(title), Align.RIGHT), Tone.MUTED)
 
 
-def _legend_lines(data: ChartData, width: int, max_lines: int, glyphs: Glyphs) -> list[PictureLine]:
+def _legend_lines(data: ChartData, width: int, max_lines: int, glyphs: Glyphs) -> list[ChartLine]:
     """Return the legend: the unit, then each series with its latest value.
 
     Series that do not fit in `max_lines` are summarised as "+N more".
@@ -113,21 +114,21 @@ def _legend_lines(data: ChartData, width: int, max_lines: int, glyphs: Glyphs) -
 def _legend_entry(data: ChartData, number: int, glyphs: Glyphs) -> InkPiece:
     """Return the legend text (symbol, name and latest value) and the ink of series `number`."""
     series = data.series[number]
-    newest = GAP_WORDS if series.newest is None else data.number(series.newest)
-    symbol = letter_of(number, len(data.series)) or SIGN[glyphs]
+    newest = NO_SAMPLE_TEXT if series.newest is None else data.number(series.newest)
+    symbol = series_letter(number, len(data.series)) or LEGEND_SYMBOLS[glyphs]
     return f"{symbol} {series.name} {newest}", number
 
 
-def _wrap_pieces(pieces: Sequence[InkPiece], width: int) -> list[PictureLine]:
+def _wrap_pieces(pieces: Sequence[InkPiece], width: int) -> list[ChartLine]:
     """Arrange pieces of text side by side, starting a new line when `width` is full."""
-    lines: list[PictureLine] = []
+    lines: list[ChartLine] = []
     remaining = 0
     for text, ink in pieces:
         shown = cut(text, width)
         size = text_width(shown)
-        if lines and size + APART <= remaining:
-            lines[-1] = (*lines[-1], (" " * APART, Tone.MUTED), (shown, ink))
-            remaining -= size + APART
+        if lines and size + ITEM_SPACING <= remaining:
+            lines[-1] = (*lines[-1], (" " * ITEM_SPACING, Tone.MUTED), (shown, ink))
+            remaining -= size + ITEM_SPACING
         else:
             lines.append(((shown, ink),))
             remaining = width - size

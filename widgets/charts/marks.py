@@ -7,13 +7,13 @@ from itertools import groupby
 from operator import itemgetter
 from typing import Final, NamedTuple
 
-from ktui.widgets.text.cells import Run, Tone
+from ktui.widgets.text.cells import TextRun, Tone
 from ktui.widgets.text.fitting import text_width
 
 MARK: Final = "┊"
 
 
-class Happening(NamedTuple):
+class ChartEvent(NamedTuple):
     """An event to mark on a chart. `at` is its timestamp and `words` is its label."""
 
     at: float
@@ -21,33 +21,35 @@ class Happening(NamedTuple):
     tone: Tone
 
 
-class Mark(NamedTuple):
+class EventMarker(NamedTuple):
     """The chart column at which an event (`of`) is marked."""
 
     column: int
-    of: Happening
+    of: ChartEvent
 
 
-Words = list[tuple[int, Happening]]
+EventLabels = list[tuple[int, ChartEvent]]
 """The event labels in one row, each with its start column."""
 
 
-def marks_between(happened: Sequence[Happening], start: float, end: float, columns: int) -> Sequence[Mark]:
+def markers_between(
+    happened: Sequence[ChartEvent], start: float, end: float, columns: int
+) -> Sequence[EventMarker]:
     """Return a marker, with its column, for each event from `start` up to `end`."""
     cell_s = (end - start) / columns
     return [
-        Mark(min(columns - 1, int((event.at - start) / cell_s)), event)
+        EventMarker(min(columns - 1, int((event.at - start) / cell_s)), event)
         for event in happened
         if start <= event.at < end
     ]
 
 
-def placed_words(marks: Sequence[Mark], count: int, rows: int) -> list[Words]:
+def place_labels(marks: Sequence[EventMarker], count: int, rows: int) -> list[EventLabels]:
     """Position event labels in `rows` rows of `count` cells, preferring the newest if not all fit.
 
     Each label goes beside its marker, and covers another marker only if no other position is free.
     """
-    placed: list[Words] = [[] for _ in range(rows)]
+    placed: list[EventLabels] = [[] for _ in range(rows)]
     for column, event in reversed(marks):
         size = len(event.words)
         starts = (column + 2, column - 1 - size)
@@ -68,7 +70,9 @@ def placed_words(marks: Sequence[Mark], count: int, rows: int) -> list[Words]:
     return placed
 
 
-def marked(drawn: str, tones: Sequence[Tone], marks: Sequence[Mark], words: Words) -> Iterator[Run]:
+def overlay_markers(
+    drawn: str, tones: Sequence[Tone], marks: Sequence[EventMarker], words: EventLabels
+) -> Iterator[TextRun]:
     """Yield the text runs of a chart row with event markers and labels drawn over it.
 
     `drawn` is the row's text, and `tones` has one tone per character.
@@ -82,5 +86,5 @@ def marked(drawn: str, tones: Sequence[Tone], marks: Sequence[Mark], words: Word
     position = 0
     for tone, group in groupby(inks):
         end = position + sum(1 for _ in group)
-        yield Run("".join(characters[position:end]), tone)
+        yield TextRun("".join(characters[position:end]), tone)
         position = end

@@ -30,7 +30,7 @@ DOCUMENTATION: Final = "plotext._doc.doc"
 _COLOUR_CHANGE: Final = re.compile(r"\x1b\[(?:0|38;5;(\d+))m")
 
 
-class CannotPlot(Exception):
+class PlottingUnavailableError(Exception):
     """Raised when plotext is not installed or has no compiled extension for this machine."""
 
 
@@ -87,7 +87,7 @@ def plot(
 def _import_plotext() -> ModuleType:
     """Import plotext without its documentation module, which accounts for 80% of the import time.
 
-    Raises `CannotPlot` if the import fails.
+    Raises `PlottingUnavailableError` if the import fails.
     """
     is_stubbed = DOCUMENTATION not in sys.modules
     if is_stubbed:
@@ -95,7 +95,7 @@ def _import_plotext() -> ModuleType:
     try:
         return importlib.import_module("plotext")
     except ImportError as error:
-        raise CannotPlot(str(error).partition("\n")[0]) from error
+        raise PlottingUnavailableError(str(error).partition("\n")[0]) from error
     finally:
         if is_stubbed:
             del sys.modules[DOCUMENTATION]

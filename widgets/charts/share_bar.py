@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _FULL = "━"
 _REST = "─"
@@ -14,8 +14,8 @@ def share_bar(share: float | None, width: int, tone: Tone = Tone.ACCENT) -> Line
     Any share above 0 fills at least one cell, and only a share of 1 fills them all.
     """
     if share is None:
-        return (Run(" " * width),)
+        return (TextRun(" " * width),)
     filled = round(min(1.0, max(0.0, share)) * width)
     if 0 < share < 1 and width > 1:
         filled = min(width - 1, max(1, filled))
-    return Run(_FULL * filled, tone), Run(_REST * (width - filled), Tone.RULE)
+    return TextRun(_FULL * filled, tone), TextRun(_REST * (width - filled), Tone.RULE)

@@ -11,7 +11,7 @@ from math import ceil, isfinite
 from typing import Final
 
 from ktui.frozen import frozen
-from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit
 
 Values = tuple[float | None, ...]
@@ -28,7 +28,7 @@ class Glyphs(StrEnum):
     ASCII = "ascii"
 
 
-class Fold(StrEnum):
+class Aggregation(StrEnum):
     """The way several samples are combined into one sparkline cell."""
 
     MEAN = "mean"
@@ -46,7 +46,7 @@ class SparkShape:
     """
 
     glyphs: Glyphs = Glyphs.BLOCKS
-    fold: Fold = Fold.MEAN
+    fold: Aggregation = Aggregation.MEAN
     _: KW_ONLY
     per_cell: int = 0
     newest: int | None = None
@@ -61,7 +61,9 @@ _HIGHLIGHT_DIVISOR: Final = 4
 """One in this many cells, at the newest end, is highlighted."""
 
 
-def spark(values: Values, width: int, *, top: float | None = None, shape: SparkShape = SQUEEZED) -> str:
+def render_sparkline(
+    values: Values, width: int, *, top: float | None = None, shape: SparkShape = SQUEEZED
+) -> str:
     """Return a sparkline of exactly `width` cells, with the newest on the right.
 
     `top` is the value of a full cell, and defaults to the highest cell. The lowest character is reserved for
@@ -75,12 +77,12 @@ def spark(values: Values, width: int, *, top: float | None = None, shape: SparkS
     return text.rjust(max(0, width), _PADDING)
 
 
-def coloured(drawn: str) -> Line:
+def colour_sparkline(drawn: str) -> Line:
     """Colour a sparkline, dimming its older part. A sparkline of only zeros and gaps is muted entirely."""
     if _IDLE_CHARACTERS.issuperset(drawn):
-        return (Run(drawn, Tone.MUTED),)
+        return (TextRun(drawn, Tone.MUTED),)
     newest = len(drawn) - max(1, len(drawn) // _HIGHLIGHT_DIVISOR)
-    return Run(drawn[:newest], Tone.PAST), Run(drawn[newest:], Tone.ACCENT)
+    return TextRun(drawn[:newest], Tone.PAST), TextRun(drawn[newest:], Tone.ACCENT)
 
 
 def peak(values: Values, width: int, *, shape: SparkShape = SQUEEZED) -> float:
@@ -106,8 +108,8 @@ def rate_cell(
 
     The result is cached because most topics in most clusters are idle and look the same.
     """
-    number_run = Run(f"{fit(number, number_width, Align.RIGHT)} ", tone)
-    return number_run, *coloured(spark(values, width, top=top, shape=shape))
+    number_run = TextRun(f"{fit(number, number_width, Align.RIGHT)} ", tone)
+    return number_run, *colour_sparkline(render_sparkline(values, width, top=top, shape=shape))
 
 
 def rate_column(
@@ -148,12 +150,12 @@ def _cell_starts(count: int, width: int, shape: SparkShape) -> list[int]:
     return [max(0, start) for start in starts if start + shape.per_cell > 0]
 
 
-def _aggregate(samples: Iterable[float | None], fold: Fold) -> float | None:
+def _aggregate(samples: Iterable[float | None], fold: Aggregation) -> float | None:
     """Return the mean or maximum of the finite samples, or None if there are none."""
     known = [value for value in samples if value is not None and isfinite(value)]
     if not known:
         return None
-    return max(known) if fold is Fold.MAX else sum(known) / len(known)
+    return max(known) if fold is Aggregation.MAX else sum(known) / len(known)
 
 
 def _level(value: float, highest: float, steps: int) -> int:

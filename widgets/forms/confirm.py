@@ -18,10 +18,10 @@ from ktui.widgets.forms.line_input import LineInput
 from ktui.widgets.forms.push_button import PushButton
 from ktui.widgets.lines.line_widget import Note
 from ktui.widgets.lines.lines_panel import LinesPanel
-from ktui.widgets.output.keys_in_order import AT_ONCE, KeysInOrder
-from ktui.widgets.text.cells import Line, Run, Tone, line
+from ktui.widgets.output.keys_in_order import IMMEDIATE_KEYS, OrderedKeysApp
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
-MOST_STATUS_LINES = 6
+MAX_STATUS_LINES = 6
 _READ_FIRST = "Nothing has changed yet. Review the plan, then press enter again."
 
 
@@ -80,9 +80,9 @@ class ConfirmName(Dialog[bool]):
         self._was_confirmed = False
         self.is_refused = False
         self._body = LinesPanel(body, wrap=True, focusable=True, id="body")
-        self._prompt = LinesPanel((line(prompt), line(Run(expected, Tone.MARK))), wrap=True, id="prompt")
+        self._prompt = LinesPanel((line(prompt), line(TextRun(expected, Tone.MARK))), wrap=True, id="prompt")
         self._typed_name = LineInput(id="name")
-        self._entry = Horizontal(Note(line(Run("> ", Tone.KEY))), self._typed_name, id="entry")
+        self._entry = Horizontal(Note(line(TextRun("> ", Tone.KEY))), self._typed_name, id="entry")
         self._status = LinesPanel(wrap=True, id="status")
         self._cancel = PushButton("Cancel", id="cancel")
         self._act = PushButton(action, tone=Tone.BAD, id="act")
@@ -131,7 +131,7 @@ class ConfirmName(Dialog[bool]):
 
     def set_status(self, lines: Sequence[Line]) -> None:
         """Show the last few of `lines` as the status below the input."""
-        self._update_panel(self._status, lines[-MOST_STATUS_LINES:])
+        self._update_panel(self._status, lines[-MAX_STATUS_LINES:])
 
     def finish(self, lines: Sequence[Line]) -> None:
         """Show the final status and turn the cancel button into a close button."""
@@ -166,8 +166,8 @@ class ConfirmName(Dialog[bool]):
 
     def on_key(self, event: events.Key) -> None:
         """After confirmation, close the dialog on an unbound key and pass that key to the screen below."""
-        is_bound = event.key in self.active_bindings or event.key in AT_ONCE
-        if self._was_confirmed and self._keep_open and not is_bound and isinstance(self.app, KeysInOrder):
+        is_bound = event.key in self.active_bindings or event.key in IMMEDIATE_KEYS
+        if self._was_confirmed and self._keep_open and not is_bound and isinstance(self.app, OrderedKeysApp):
             event.stop()
             self.close_for_typeahead()
             self.app.requeue_key(event)
@@ -191,10 +191,12 @@ class ConfirmName(Dialog[bool]):
         if self._was_confirmed:
             return
         if not self.name_is_complete:
-            self.set_status((line(Run(f"Nothing was changed. Type {self._wanted} to confirm.", Tone.WARN)),))
+            self.set_status(
+                (line(TextRun(f"Nothing was changed. Type {self._wanted} to confirm.", Tone.WARN)),)
+            )
             return
         if self._awaits_body:
-            self.set_status((line(Run(_READ_FIRST, Tone.WARN)),))
+            self.set_status((line(TextRun(_READ_FIRST, Tone.WARN)),))
             return
         self._was_confirmed = True
         self._typed_name.disabled = True
@@ -239,7 +241,7 @@ class Notice(Dialog[None]):
     ) -> None:
         super().__init__()
         self._title = title
-        self._sentence = LinesPanel((line(Run(sentence, tone)),), wrap=True, id="sentence")
+        self._sentence = LinesPanel((line(TextRun(sentence, tone)),), wrap=True, id="sentence")
         self._details = LinesPanel(details, wrap=True, focusable=True, id="details")
         self._close = PushButton("Close", id="close")
 

@@ -15,12 +15,12 @@ from textual.widget import Widget
 from ktui.widgets.lines.lines_panel import LinesPanel
 
 Result = TypeVar("Result")
-LEAST_BODY_HEIGHT = 2
-WIDE_FROM = 140
+MIN_BODY_HEIGHT = 2
+WIDE_TERMINAL_COLUMNS = 140
 """The terminal width from which dialogs are wider, unless another widget is to their left."""
 
 
-class ClosesOnce(ModalScreen[Result]):
+class SafeModalScreen(ModalScreen[Result]):
     """A modal screen that dismisses only itself, and only once.
 
     Textual's own `dismiss` pops whichever screen is on top.
@@ -46,7 +46,7 @@ class ClosesOnce(ModalScreen[Result]):
             self._close_on_top()
 
 
-class Dialog(ClosesOnce[Result]):
+class Dialog(SafeModalScreen[Result]):
     """A centred modal box whose one scrolling widget gets the height that the others leave free."""
 
     DEFAULT_CSS = """
@@ -62,7 +62,9 @@ class Dialog(ClosesOnce[Result]):
 
     def make_box(self, title: str, *parts: Widget) -> Vertical:
         """Create the dialog's titled box around the given widgets."""
-        box = Vertical(*parts, id="box", classes="wide" if self.app.size.width >= WIDE_FROM else "")
+        box = Vertical(
+            *parts, id="box", classes="wide" if self.app.size.width >= WIDE_TERMINAL_COLUMNS else ""
+        )
         box.border_title = Content(title)
         return box
 
@@ -81,7 +83,7 @@ class Dialog(ClosesOnce[Result]):
         taken = sum(
             self._child_height(child, box.size.width) + child.styles.margin.height for child in others
         )
-        part.styles.max_height = max(LEAST_BODY_HEIGHT, self.size.height - taken - 2)
+        part.styles.max_height = max(MIN_BODY_HEIGHT, self.size.height - taken - 2)
 
     def _child_height(self, child: Widget, width: int) -> int:
         """Return the height that a child widget needs.

@@ -15,12 +15,19 @@ from textual.worker import Worker, WorkerState
 
 from ktui.frozen import frozen
 from ktui.widgets.forms.dialog import Dialog
-from ktui.widgets.forms.form_fields import ARROWS, FieldKind, FieldRow, FieldSpec, is_asked, own_error
+from ktui.widgets.forms.form_fields import (
+    ARROWS,
+    FieldKind,
+    FieldRow,
+    FieldSpec,
+    basic_field_error,
+    is_field_visible,
+)
 from ktui.widgets.forms.line_input import LineInput, printable
 from ktui.widgets.forms.push_button import PushButton
 from ktui.widgets.forms.typed_fields import Choice
 from ktui.widgets.lines.lines_panel import LinesPanel
-from ktui.widgets.text.cells import Line, Run, Tone, line
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 Values = Mapping[str, str]
 SEND_GROUP = "form.send"
@@ -118,13 +125,15 @@ class FormScreen(Dialog[dict[str, str] | None]):
     def values(self) -> dict[str, str]:
         """Return the field values by key, with an empty string for each hidden field."""
         values = {row.spec.key: row.value for row in self._rows}
-        return {row.spec.key: row.value if is_asked(row.spec, values) else "" for row in self._rows}
+        return {row.spec.key: row.value if is_field_visible(row.spec, values) else "" for row in self._rows}
 
     def errors(self) -> dict[str, str]:
         """Return an error message for each invalid field, by key."""
         values = self.values()
         errors = {
-            row.spec.key: own_error(row.spec, row.value) for row in self._rows if is_asked(row.spec, values)
+            row.spec.key: basic_field_error(row.spec, row.value)
+            for row in self._rows
+            if is_field_visible(row.spec, values)
         }
         for key, message in self._check(values).items():
             errors[key] = errors.get(key) or message
@@ -249,12 +258,12 @@ class FormScreen(Dialog[dict[str, str] | None]):
         """Update field visibility, error messages and the preview to match the current values."""
         errors, values = self.errors(), self.values()
         for row in self._rows:
-            row.display = is_asked(row.spec, values)
+            row.display = is_field_visible(row.spec, values)
             row.show_error(errors.get(row.spec.key, "") if row.touched else "")
         if self._make_preview:
             preview = self._make_preview(self.values())
             self._update_panel(
-                self._preview, (line(Run(preview, Tone.MUTED)),) if isinstance(preview, str) else preview
+                self._preview, (line(TextRun(preview, Tone.MUTED)),) if isinstance(preview, str) else preview
             )
 
     def _non_field_errors(self, errors: Mapping[str, str]) -> str:
@@ -264,7 +273,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
 
     def _show_message(self, message: str, tone: Tone) -> None:
         """Show a message above the buttons, or clear it if `message` is empty."""
-        self._update_panel(self._sentence, (line(Run(message, tone)),) if message else ())
+        self._update_panel(self._sentence, (line(TextRun(message, tone)),) if message else ())
 
     def _update_panel(self, panel: LinesPanel, lines: Sequence[Line]) -> None:
         """Show lines in a panel and refit the dialog."""

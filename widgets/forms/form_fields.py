@@ -19,7 +19,7 @@ from ktui.widgets.forms.line_input import LineInput
 from ktui.widgets.forms.typed_fields import Choice, LinesInput
 from ktui.widgets.lines.line_widget import Note
 from ktui.widgets.lines.lines_panel import LinesPanel
-from ktui.widgets.text.cells import Run, Tone, line
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 LABEL_WIDTH = 22
 ARROWS: Final = (
@@ -63,12 +63,12 @@ class FieldSpec:
     """Completions for the typed text. The right arrow accepts one, or ctrl+n in a multi-line field."""
 
 
-def is_asked(spec: FieldSpec, values: Mapping[str, str]) -> bool:
+def is_field_visible(spec: FieldSpec, values: Mapping[str, str]) -> bool:
     """Return whether a field's `when` condition allows it to be shown, given the form's values."""
     return spec.when is None or values.get(spec.when[0], next(iter(spec.when[1]))) in spec.when[1]
 
 
-def own_error(spec: FieldSpec, value: str) -> str:
+def basic_field_error(spec: FieldSpec, value: str) -> str:
     """Return an error message if a required value is missing or an integer is invalid, or otherwise ""."""
     text = value.strip()
     if not text:
@@ -127,7 +127,7 @@ class FieldRow(Vertical):
         self._remark = LinesPanel(wrap=True, id="remark")
 
     def compose(self) -> ComposeResult:
-        yield Horizontal(self._label, Note(line(Run("> ", Tone.KEY))), self.field)
+        yield Horizontal(self._label, Note(line(TextRun("> ", Tone.KEY))), self.field)
         yield self._remark
 
     def on_mount(self) -> None:
@@ -140,16 +140,17 @@ class FieldRow(Vertical):
     def show_error(self, sentence: str) -> None:
         """Show an error below the field, or the field's normal hint if `sentence` is empty."""
         if sentence:
-            self._remark.show((line(Run(f"! {sentence}", Tone.BAD)),))
+            self._remark.show((line(TextRun(f"! {sentence}", Tone.BAD)),))
         elif self.spec.lists_choices:
             runs = (
-                Run(choice, Tone.KEY if choice == self.value else Tone.MUTED) for choice in self.spec.choices
+                TextRun(choice, Tone.KEY if choice == self.value else Tone.MUTED)
+                for choice in self.spec.choices
             )
-            self._remark.show((tuple(part for run in runs for part in (Run(", ", Tone.MUTED), run))[1:],))
+            self._remark.show((tuple(part for run in runs for part in (TextRun(", ", Tone.MUTED), run))[1:],))
         else:
             is_default = bool(self.spec.origin) and self.value == self.spec.value
             remark = self.spec.origin if is_default else self.spec.hint
-            self._remark.show((line(Run(remark, Tone.MUTED)),))
+            self._remark.show((line(TextRun(remark, Tone.MUTED)),))
 
     def on_descendant_blur(self, event: events.DescendantBlur) -> None:
         """Mark the field as touched when it loses focus, so that its errors are shown."""

@@ -11,7 +11,7 @@ from textual.message import Message
 from textual.strip import Strip
 
 from ktui.widgets.lines.line_widget import LineWidget
-from ktui.widgets.text.cells import Line, Run, Tone, line
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 from ktui.widgets.text.fitting import cell_width
 
 
@@ -68,8 +68,8 @@ class PushButton(LineWidget, can_focus=True):
     def build_line(self, width: int) -> Line:
         """Return the label in brackets, or muted with the reason if the button is blocked."""
         if self._blocked_reason:
-            return line(Run(f"  {self._label} ({self._blocked_reason})  ", Tone.MUTED))
-        return line(Run(f"[ {self._label} ]", self._tone))
+            return line(TextRun(f"  {self._label} ({self._blocked_reason})  ", Tone.MUTED))
+        return line(TextRun(f"[ {self._label} ]", self._tone))
 
     def render_line(self, y: int) -> Strip:
         strip = super().render_line(y)

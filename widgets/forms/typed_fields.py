@@ -15,7 +15,7 @@ from textual.widgets.text_area import Edit, EditResult
 from ktui.aliases import method_aliases
 from ktui.widgets.forms.line_input import printable
 from ktui.widgets.lines.line_widget import LineWidget
-from ktui.widgets.text.cells import Line, Run, Tone, line
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 LINES_HEIGHT = 3
 
@@ -124,7 +124,7 @@ class Choice(LineWidget, can_focus=True):
         """Return the selected value, with an arrow on each side that has more choices."""
         before = "◂ " if self._index else "  "
         after = " ▸" if self._index + 1 < len(self._choices) else ""
-        return line(Run(before, Tone.KEY), self.value, Run(after, Tone.KEY))
+        return line(TextRun(before, Tone.KEY), self.value, TextRun(after, Tone.KEY))
 
     def render_line(self, y: int) -> Strip:
         strip = super().render_line(y)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ktui.frozen import frozen
-from ktui.widgets.text.cells import Line, Run
+from ktui.widgets.text.cells import Line, TextRun
 from ktui.widgets.text.fitting import cell_width, cut_line
 
 GAP = 2
@@ -41,7 +41,7 @@ def arrange(segments: Sequence[StatusSegment], width: int) -> Line:
         return cut_line(left, width)
     available = width - cell_width(right)
     shown = cut_line(left, max(0, available - GAP))
-    return (*shown, Run(" " * (available - cell_width(shown))), *right)
+    return (*shown, TextRun(" " * (available - cell_width(shown))), *right)
 
 
 def _required_width(segments: Sequence[StatusSegment]) -> int:
@@ -51,9 +51,9 @@ def _required_width(segments: Sequence[StatusSegment]) -> int:
 
 def _join_with_gaps(lines: Sequence[Line]) -> Line:
     """Concatenate lines into one, with a gap between each pair."""
-    runs: list[Run] = []
+    runs: list[TextRun] = []
     for segment_runs in lines:
         if runs:
-            runs.append(Run(" " * GAP))
+            runs.append(TextRun(" " * GAP))
         runs.extend(segment_runs)
     return tuple(runs)

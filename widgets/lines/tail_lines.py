@@ -12,9 +12,9 @@ from textual.widget import Widget
 
 from ktui.aliases import method_aliases
 from ktui.widgets.tables.regions import line_regions
-from ktui.widgets.text.cells import SELECTED_MARK, Line, Run, Tone, line
+from ktui.widgets.text.cells import SELECTED_MARK, Line, TextRun, Tone, line
 from ktui.widgets.text.fitting import fit_line
-from ktui.widgets.text.painting import line_strip, strip_of
+from ktui.widgets.text.painting import build_strip, line_strip
 from ktui.widgets.text.tones import ToneStyles, tone_css
 
 GUTTER = 2
@@ -39,7 +39,7 @@ class LineSource(Protocol):
         """Return the line with this number. Lines are built on demand, and only while visible."""
 
 
-class NoLines:
+class EmptyLineSource:
     """A `LineSource` without any lines."""
 
     first = 0
@@ -98,7 +98,7 @@ class TailLines(Widget, can_focus=True):
         self.stands_on_first = False
         """Whether to pause with the cursor on the first line as soon as one arrives."""
         self._tones = ToneStyles(self)
-        self._newest: LineSource = NoLines()
+        self._newest: LineSource = EmptyLineSource()
         self._shown: LineSource = self._newest
         self._top = 0
         self._cursor = 0
@@ -177,16 +177,16 @@ class TailLines(Widget, can_focus=True):
         number = self._top + y
         if number >= self._shown.end:
             text = self.empty_text if y == 0 and self._shown.end == self._shown.first else ""
-            return line_strip(line(Run(" " * GUTTER), Run(text, Tone.MUTED)), width, self._tones)
+            return line_strip(line(TextRun(" " * GUTTER), TextRun(text, Tone.MUTED)), width, self._tones)
         content = self._shown.line(number)
         if not self.is_following and number == self._cursor:
-            marked = (Run(SELECTED_MARK, Tone.MARK), Run(" "), *fit_line(content, width - GUTTER))
-            return strip_of(((run.text, self._tones.selected(run.tone)) for run in marked), width)
+            marked = (TextRun(SELECTED_MARK, Tone.MARK), TextRun(" "), *fit_line(content, width - GUTTER))
+            return build_strip(((run.text, self._tones.selected(run.tone)) for run in marked), width)
         cached = self._strip_cache.get(number)
         if cached is None or cached[0] is not content or cached[1].cell_length != width:
             cached = self._strip_cache[number] = (
                 content,
-                line_strip((Run(" " * GUTTER), *content), width, self._tones),
+                line_strip((TextRun(" " * GUTTER), *content), width, self._tones),
             )
         return cached[1]
 
@@ -236,7 +236,7 @@ class TailLines(Widget, can_focus=True):
         self._top = min(max(self._top, self._cursor - height + 1, first), self._cursor, max_top)
 
     def _notify_moved(self) -> None:
-        """Redraw the widget and post `Moved`."""
+        """Redraw the widget and post `ActivatedTopic`."""
         self.redraw()
         self.post_message(self.Moved(self, self.cursor))
 

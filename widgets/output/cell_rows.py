@@ -9,7 +9,7 @@ from typing import Final
 from rich.cells import cell_len
 
 from ktui.aliases import method_aliases
-from ktui.widgets.output.looks import PLAIN, CellLook, blank_look, step
+from ktui.widgets.output.looks import PLAIN, CellStyle, style_for_space, style_transition
 
 _SINGLE_WIDTH: Final = re.compile(
     r"[ -~\u00a0-\u02ff\u0370-\u0482\u2010-\u2027\u2190-\u21ff\u2500-\u25ff\u2800-\u28ff]*"
@@ -35,7 +35,7 @@ class CellRow:
         self.characters = [character] * width
         self.looks = [PLAIN] * width
 
-    def write(self, start: int, text: str, look: CellLook) -> int:
+    def write(self, start: int, text: str, look: CellStyle) -> int:
         """Write text at column `start`, clipped to the row, and return the column after it."""
         cells = list(text) if _SINGLE_WIDTH.fullmatch(text) else _split_into_cells(text)
         end = min(start + len(cells), len(self.characters))
@@ -49,7 +49,7 @@ class CellRow:
         if end < len(self.characters) and self.characters[end] == "":
             self.characters[end] = " "
         self.characters[start:end] = cells[: end - start]
-        blank = blank_look(look)
+        blank = style_for_space(look)
         self.looks[start:end] = [blank if cell == " " else look for cell in self.characters[start:end]]
         return end
 
@@ -59,7 +59,7 @@ class CellRow:
         self.looks[:] = other.looks
 
 
-def difference(shown: CellRow, wanted: CellRow, row: int, look: CellLook) -> tuple[str, CellLook]:
+def diff_row(shown: CellRow, wanted: CellRow, row: int, look: CellStyle) -> tuple[str, CellStyle]:
     """Return the output that turns row `shown` into `wanted`, and the terminal's style afterwards.
 
     `row` is the row number, and `look` is the terminal's current style.
@@ -78,7 +78,7 @@ def difference(shown: CellRow, wanted: CellRow, row: int, look: CellLook) -> tup
                 output.append(f"\x1b[{column + 1}G")
                 may_have_drifted = False
             may_have_drifted |= not is_single_width and not _SINGLE_WIDTH.fullmatch(character)
-            escape, look = step(look, wanted.looks[column])
+            escape, look = style_transition(look, wanted.looks[column])
             output.append(escape + character)
     return "".join(output), look
 

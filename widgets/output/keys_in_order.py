@@ -20,24 +20,24 @@ from textual.message_pump import MessagePump
 from ktui.aliases import method_aliases
 
 Result = TypeVar("Result")
-Typed = events.Key | events.Paste
-LOOK_S: Final = 0.02
-ALONE_S: Final = 0.05
+InputEvent = events.Key | events.Paste
+POLL_INTERVAL_S: Final = 0.02
+SETTLE_DELAY_S: Final = 0.05
 """The time to wait for another key before checking that the last was handled, so that its effect is drawn first."""
 QUIET_ROUNDS: Final = 2
 """The number of idle passes required. A message queued behind our probe is only seen in the next pass."""
-MOST_ROUNDS: Final = 12
+MAX_ROUNDS: Final = 12
 """The maximum number of passes. This is more than any key needs, and stops background messages from blocking keys."""
 NEW_LINE: Final = "ctrl+j"
 """The key that enter arrives as if it was pressed before the terminal entered raw mode."""
-AT_ONCE: Final = frozenset({"ctrl+c"})
+IMMEDIATE_KEYS: Final = frozenset({"ctrl+c"})
 """The keys that are never queued."""
-ALIVE_S: Final = 0.5
+LIVENESS_INTERVAL_S: Final = 0.5
 """The interval between checks that a widget is still running while waiting for its queue."""
 
 
 @method_aliases(forget_text="discard_queued_text", give_back="requeue_key")
-class KeysInOrder(App[Result]):
+class OrderedKeysApp(App[Result]):
     """An app that queues each key until the previous one has been fully handled.
 
     Text typed after a key that opens an input therefore always reaches that input.
@@ -45,7 +45,7 @@ class KeysInOrder(App[Result]):
 
     def __init__(self, *, ansi_color: bool | None = None) -> None:
         super().__init__(ansi_color=ansi_color)
-        self._keys: deque[Typed] = deque()
+        self._keys: deque[InputEvent] = deque()
         self._drain_task: asyncio.Task[None] | None = None
         self._key_queued = asyncio.Event()
         self.inputs = 0
@@ -81,9 +81,9 @@ class KeysInOrder(App[Result]):
         """Queue a key or paste if earlier input is still being handled, and dispatch other events normally."""
         if isinstance(event, events.Key) and event.key == NEW_LINE:
             event = events.Key("enter", "\r")
-        if isinstance(event, Typed | events.MouseDown) and not event.is_forwarded:
+        if isinstance(event, InputEvent | events.MouseDown) and not event.is_forwarded:
             self.inputs += 1
-        if isinstance(event, Typed) and _should_queue(event):
+        if isinstance(event, InputEvent) and _should_queue(event):
             must_wait = (
                 self._drain_task is not None
                 or self._is_screen_opening()
@@ -98,7 +98,7 @@ class KeysInOrder(App[Result]):
                 return
         await super().on_event(event)
 
-    async def _dispatch_input(self, event: Typed) -> None:
+    async def _dispatch_input(self, event: InputEvent) -> None:
         """Pass a dequeued key or paste to Textual's normal event handling."""
         await super().on_event(event)
 
@@ -119,7 +119,7 @@ class KeysInOrder(App[Result]):
         if not self._keys:
             self._key_queued.clear()
             with contextlib.suppress(TimeoutError):
-                await asyncio.wait_for(self._key_queued.wait(), ALONE_S)
+                await asyncio.wait_for(self._key_queued.wait(), SETTLE_DELAY_S)
 
     async def _wait_until_key_handled(self) -> None:
         """Wait until the last key's messages are processed and the screen is ready for the next key."""
@@ -127,14 +127,14 @@ class KeysInOrder(App[Result]):
         while self.is_running and (
             self._is_screen_opening() or (self._keys and self._must_wait_for_palette(self._keys[0]))
         ):
-            await asyncio.sleep(LOOK_S)
+            await asyncio.sleep(POLL_INTERVAL_S)
             await self._settle()
 
     def _is_screen_opening(self) -> bool:
         """Return whether a screen is about to open or is not yet mounted."""
         return self.holds_keys() or not (self.screen_stack and self.screen.is_mounted)
 
-    def _must_wait_for_palette(self, event: Typed) -> bool:
+    def _must_wait_for_palette(self, event: InputEvent) -> bool:
         """Return whether this key must wait for the command palette to finish searching.
 
         Otherwise the key would select a result of the previous query.
@@ -150,7 +150,7 @@ class KeysInOrder(App[Result]):
         """Wait until no messages are in flight between the focused widget and the app."""
         await _wait_for_queue(self)
         quiet, before = 0, self._focus_ancestry()
-        for _ in range(MOST_ROUNDS):
+        for _ in range(MAX_ROUNDS):
             if quiet == QUIET_ROUNDS or not self.is_running:
                 return
             for pump in before:
@@ -166,9 +166,9 @@ class KeysInOrder(App[Result]):
         return [*(self.focused or self.screen).ancestors_with_self]
 
 
-def _should_queue(event: Typed) -> bool:
+def _should_queue(event: InputEvent) -> bool:
     """Return whether an event is subject to ordering: it is neither forwarded nor an immediate key."""
-    return not (event.is_forwarded or (isinstance(event, events.Key) and event.key in AT_ONCE))
+    return not (event.is_forwarded or (isinstance(event, events.Key) and event.key in IMMEDIATE_KEYS))
 
 
 async def _wait_for_queue(pump: MessagePump) -> None:
@@ -178,4 +178,4 @@ async def _wait_for_queue(pump: MessagePump) -> None:
         return
     while pump.is_running and not done.is_set():
         with contextlib.suppress(TimeoutError):
-            await asyncio.wait_for(done.wait(), ALIVE_S)
+            await asyncio.wait_for(done.wait(), LIVENESS_INTERVAL_S)

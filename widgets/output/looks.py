@@ -16,7 +16,7 @@ _VISIBLE_ON_SPACES: Final = frozenset({"4", _REVERSED, "9", "21", "51", "52", "5
 """The SGR attributes that are visible on a space: underline, reverse, strikethrough and frames."""
 
 
-class CellLook(NamedTuple):
+class CellStyle(NamedTuple):
     """The style of a terminal cell, as SGR parameters for its attributes, foreground and background."""
 
     attributes: str = ""
@@ -25,12 +25,12 @@ class CellLook(NamedTuple):
     back: str = _DEFAULT_BACKGROUND
 
 
-PLAIN: Final = CellLook()
+PLAIN: Final = CellStyle()
 """The terminal's style after a reset."""
 
 
 @lru_cache(4096)
-def look_of(style: Style, system: ColorSystem) -> CellLook:
+def to_cell_style(style: Style, system: ColorSystem) -> CellStyle:
     """Convert a Rich style to SGR parameters for the given colour system."""
     foreground = style.color.downgrade(system).get_ansi_codes() if style.color else (_DEFAULT_FOREGROUND,)
     background = (
@@ -38,38 +38,38 @@ def look_of(style: Style, system: ColorSystem) -> CellLook:
         if style.bgcolor
         else (_DEFAULT_BACKGROUND,)
     )
-    cell_style = CellLook(
+    cell_style = CellStyle(
         Strip.render_ansi(style.without_color, system), ";".join(foreground), ";".join(background)
     )
     return _without_reverse(cell_style) if cell_style.attributes == _REVERSED else cell_style
 
 
-def _without_reverse(style: CellLook) -> CellLook:
+def _without_reverse(style: CellStyle) -> CellStyle:
     """Replace reverse video with swapped colours, so that spaces need no attribute.
 
     This applies only to extended colours, which terminals do not remap.
     """
     if not (style.front.startswith("38;") and style.back.startswith("48;")):
         return style
-    return CellLook("", f"38{style.back[2:]}", f"48{style.front[2:]}")
+    return CellStyle("", f"38{style.back[2:]}", f"48{style.front[2:]}")
 
 
 @lru_cache(4096)
-def blank_look(look: CellLook) -> CellLook:
+def style_for_space(look: CellStyle) -> CellStyle:
     """Reduce a style to the parts that are visible on a space character."""
-    return look if _is_visible_on_spaces(look) else CellLook("", "", look.back)
+    return look if _is_visible_on_spaces(look) else CellStyle("", "", look.back)
 
 
-def _is_visible_on_spaces(style: CellLook) -> bool:
+def _is_visible_on_spaces(style: CellStyle) -> bool:
     """Return whether a style has an attribute, such as underline, that shows on a space."""
     return not _VISIBLE_ON_SPACES.isdisjoint(style.attributes.split(";"))
 
 
 @lru_cache(4096)
-def step(now: CellLook, wanted: CellLook) -> tuple[str, CellLook]:
+def style_transition(now: CellStyle, wanted: CellStyle) -> tuple[str, CellStyle]:
     """Return the SGR sequence that switches the terminal from style `now` to `wanted`, and the resulting style."""
     if not wanted.front:
-        wanted = CellLook(back=wanted.back) if _is_visible_on_spaces(now) else now._replace(back=wanted.back)
+        wanted = CellStyle(back=wanted.back) if _is_visible_on_spaces(now) else now._replace(back=wanted.back)
     if now == wanted:
         return "", now
     if now.attributes != wanted.attributes:

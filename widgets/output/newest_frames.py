@@ -19,15 +19,15 @@ from textual.driver import Driver
 from textual.screen import Screen
 from textual.timer import Timer
 
-from ktui.widgets.output.screen_copy import Difference, ScreenCopy
-from ktui.widgets.output.unread_frames import FramesUnderWay
+from ktui.widgets.output.screen_copy import DiffUpdate, ScreenBuffer
+from ktui.widgets.output.unread_frames import FrameTracker
 
 Result = TypeVar("Result")
-LAST_ANSWER_S: Final = 1.5
+EXIT_TIMEOUT_S: Final = 1.5
 """The time to wait on exit for the terminal's last response, which the shell would read as key presses."""
 
 
-class NewestFrames(App[Result]):
+class FlowControlledApp(App[Result]):
     """An app that sends only changed cells, and skips frames while the terminal is behind.
 
     Written output cannot be recalled, so on a slow link seconds of it would queue up ahead of the response to a
@@ -37,9 +37,9 @@ class NewestFrames(App[Result]):
 
     def __init__(self, *, ansi_color: bool | None = None) -> None:
         super().__init__(ansi_color=ansi_color)
-        self._screen_buffer: ScreenCopy | None = None
+        self._screen_buffer: ScreenBuffer | None = None
         self._is_format_supported = True
-        self._frames = FramesUnderWay(time.monotonic)
+        self._frames = FrameTracker(time.monotonic)
         self._response_timer: Timer | None = None
         self._deferred_action: Callable[[], None] | None = None
 
@@ -53,7 +53,7 @@ class NewestFrames(App[Result]):
             and isinstance(renderable, LayoutUpdate)
             and not self._buffer_matches(renderable)
         ):
-            self._screen_buffer = ScreenCopy(renderable.region.size, self._colour_system())
+            self._screen_buffer = ScreenBuffer(renderable.region.size, self._colour_system())
         if self._screen_buffer is None or self.is_headless or not isinstance(renderable, CompositorUpdate):
             super()._display(screen, renderable)
             return
@@ -85,7 +85,7 @@ class NewestFrames(App[Result]):
             return
         text = self._screen_buffer.difference(self._frames.max_frame_bytes)
         if text:
-            super()._display(self.screen, Difference(text, self._finish_frame))
+            super()._display(self.screen, DiffUpdate(text, self._finish_frame))
 
     def _finish_frame(self, text: str) -> str:
         """Mark a frame as written and return its text with a cursor position query appended.
@@ -147,4 +147,4 @@ class NewestFrames(App[Result]):
             callback()
             return
         self._deferred_action = callback
-        self.set_timer(LAST_ANSWER_S, self._give_up_waiting)
+        self.set_timer(EXIT_TIMEOUT_S, self._give_up_waiting)

@@ -15,14 +15,14 @@ from textual.geometry import Size
 from textual.strip import Strip
 
 from ktui.aliases import method_aliases
-from ktui.widgets.output.cell_rows import UNKNOWN, CellRow, difference
-from ktui.widgets.output.looks import PLAIN, look_of
+from ktui.widgets.output.cell_rows import UNKNOWN, CellRow, diff_row
+from ktui.widgets.output.looks import PLAIN, to_cell_style
 
 _RESET: Final = "\x1b[m"
 
 
 @method_aliases(forget="invalidate", is_sent="mark_sent", take="apply_update")
-class ScreenCopy:
+class ScreenBuffer:
     """A double buffer of the wanted and the displayed screen contents.
 
     Textual writes whole regions. The buffer compares them, cell by cell, with what was sent before.
@@ -65,7 +65,7 @@ class ScreenCopy:
             return x
         self._dirty_rows.add(y)
         for text, style, _ in strip:
-            x = self._wanted[y].write(x, text, look_of(style, self._system) if style else PLAIN)
+            x = self._wanted[y].write(x, text, to_cell_style(style, self._system) if style else PLAIN)
         return x
 
     def difference(self, most_bytes: float = float("inf")) -> str:
@@ -80,7 +80,7 @@ class ScreenCopy:
         for y in sorted(self._dirty_rows):
             if size >= most_bytes:
                 break
-            text, style = difference(self._shown[y], self._wanted[y], y, style)
+            text, style = diff_row(self._shown[y], self._wanted[y], y, style)
             output.append(text)
             size += len(text)
             self._diffed_rows.append(y)
@@ -95,7 +95,7 @@ class ScreenCopy:
         self._dirty_rows.difference_update(self._diffed_rows)
 
 
-class Difference(CompositorUpdate):
+class DiffUpdate(CompositorUpdate):
     """A compositor update that writes a precomputed diff instead of Textual's own output."""
 
     def __init__(self, text: str, sent: Callable[[str], str]) -> None:

@@ -7,14 +7,14 @@ from typing import Final, NamedTuple
 
 from ktui.aliases import method_aliases
 
-ROOM: Final = 1_000
+WINDOW_BYTES: Final = 1_000
 """The number of unread bytes below which another frame may be sent, so that small changes go out immediately."""
-PATIENCE_S: Final = 2.0
+RESPONSE_TIMEOUT_S: Final = 2.0
 SLOW_BYTES_PER_S: Final = 30_000.0
 """The speed below which, twice in a row, frames are split so that the response to a key need not wait for a
 whole frame.
 """
-PART_S: Final = 0.075
+CHUNK_DURATION_S: Final = 0.075
 _FRAME_NUMBERS: Final = 40
 """The number of distinct frame numbers. Every supported terminal has at least this many columns."""
 
@@ -29,7 +29,7 @@ class _SentFrame(NamedTuple):
 @method_aliases(
     answered="acknowledge", is_asking="has_pending", most_bytes="max_frame_bytes", question="register_frame"
 )
-class FramesUnderWay:
+class FrameTracker:
     """A tracker of the frames that the terminal has not yet acknowledged.
 
     Each frame ends by moving the cursor to the column that matches the frame's number and querying its
@@ -47,12 +47,12 @@ class FramesUnderWay:
         """The shortest time from a frame to its acknowledgement, which estimates the link's latency."""
         self._speeds = (float("inf"), float("inf"))
         """The last two measured speeds, in bytes per second."""
-        self.patience_s = PATIENCE_S
+        self.patience_s = RESPONSE_TIMEOUT_S
 
     @property
     def has_room(self) -> bool:
         """Return whether few enough bytes are unacknowledged to send another frame."""
-        return sum(sent.size for sent in self._sent.values()) < ROOM
+        return sum(sent.size for sent in self._sent.values()) < WINDOW_BYTES
 
     @property
     def has_pending(self) -> bool:
@@ -63,7 +63,7 @@ class FramesUnderWay:
     def max_frame_bytes(self) -> float:
         """Return the size limit for the next frame, which is infinite unless the link is slow."""
         speed = max(self._speeds)
-        return max(ROOM, speed * PART_S) if speed < SLOW_BYTES_PER_S else float("inf")
+        return max(WINDOW_BYTES, speed * CHUNK_DURATION_S) if speed < SLOW_BYTES_PER_S else float("inf")
 
     def register_frame(self, size: int) -> str:
         """Record a frame of `size` bytes and return the cursor position query to append to it.
@@ -80,7 +80,7 @@ class FramesUnderWay:
     def acknowledge(self, column: int, at: float) -> None:
         """Record that the terminal had read frame number `column`, and all earlier frames, by time `at`."""
         self._sends_queries = self._has_responded = True
-        self.patience_s = PATIENCE_S
+        self.patience_s = RESPONSE_TIMEOUT_S
         if column not in self._sent:
             return
         numbers = [*self._sent]
@@ -90,7 +90,7 @@ class FramesUnderWay:
     def _measure(self, size: int, seconds: float) -> None:
         """Update the latency and speed estimates, given that `size` bytes took `seconds` to be acknowledged."""
         self._min_round_trip_s = min(self._min_round_trip_s, seconds)
-        if size >= ROOM:
+        if size >= WINDOW_BYTES:
             self._speeds = (self._speeds[1], size / max(seconds - self._min_round_trip_s, 1e-6))
 
     def give_up(self) -> None:

@@ -12,10 +12,10 @@ from textual.message import Message
 from textual.strip import Strip
 from textual.widget import Widget
 
-from ktui.widgets.panels.panel import PlacedPanel, foot_line, head_line, row_text
+from ktui.widgets.panels.panel import PlacedPanel, bottom_border, row_text, top_border
 from ktui.widgets.tables.regions import line_regions
-from ktui.widgets.text.cells import SELECTED_MARK, Line, Run, Tone
-from ktui.widgets.text.painting import strip_of
+from ktui.widgets.text.cells import SELECTED_MARK, Line, TextRun, Tone
+from ktui.widgets.text.painting import build_strip
 from ktui.widgets.text.tones import ToneStyles, tone_css
 
 
@@ -182,36 +182,36 @@ class PanelBoard(Widget, can_focus=True):
         for number in range(placed.row_count):
             is_selected = row == number + 1
             text = row_text(placed, number)
-            mark = Run(SELECTED_MARK if is_selected else " ", Tone.MARK)
+            mark = TextRun(SELECTED_MARK if is_selected else " ", Tone.MARK)
             if is_selected:
-                yield self._selected_row_strip(placed, (mark, *text, Run("  ")))
+                yield self._selected_row_strip(placed, (mark, *text, TextRun("  ")))
             elif placed.is_boxed:
                 yield self._build_strip(
-                    (Run("│", tone), mark, *text, Run("  "), Run("│", tone)), region.width
+                    (TextRun("│", tone), mark, *text, TextRun("  "), TextRun("│", tone)), region.width
                 )
             else:
-                yield self._build_strip((mark, *text, Run("  ")), region.width)
+                yield self._build_strip((mark, *text, TextRun("  ")), region.width)
         if placed.is_boxed:
-            yield self._build_strip(foot_line(placed), region.width)
+            yield self._build_strip(bottom_border(placed), region.width)
 
     def _title_strip(self, placed: PlacedPanel, *, is_selected: bool) -> Strip:
         """Return a panel's top border, with the title highlighted if the panel itself is selected."""
-        start, title, rest = head_line(placed)
+        start, title, rest = top_border(placed)
         style = self._tones.selected if is_selected else self._tones.__getitem__
-        inside = (Run(SELECTED_MARK if is_selected else " ", Tone.MARK), *title, Run(" "))
+        inside = (TextRun(SELECTED_MARK if is_selected else " ", Tone.MARK), *title, TextRun(" "))
         pieces = [(run.text, style(run.tone)) for run in inside]
         before, after = ([(run.text, self._tones[run.tone]) for run in part] for part in (start, rest))
-        return strip_of([*before, *pieces, *after], placed.region.width)
+        return build_strip([*before, *pieces, *after], placed.region.width)
 
     def _build_strip(self, line: Line, width: int) -> Strip:
         """Convert a line of text runs to a styled strip."""
-        return strip_of(((run.text, self._tones[run.tone]) for run in line), width)
+        return build_strip(((run.text, self._tones[run.tone]) for run in line), width)
 
     def _selected_row_strip(self, placed: PlacedPanel, line: Line) -> Strip:
         """Return the highlighted strip of the selected row, between the panel's side borders if it has any."""
         side = [("│", self._tones[placed.panel.tone])] if placed.is_boxed else []
         inside = [(run.text, self._tones.selected(run.tone)) for run in line]
-        return strip_of([*side, *inside, *side], placed.region.width)
+        return build_strip([*side, *inside, *side], placed.region.width)
 
     # Navigation
 
@@ -261,7 +261,7 @@ class PanelBoard(Widget, can_focus=True):
                     self.action_open()
 
     def _select(self, index: int) -> None:
-        """Select the item at `index`, and redraw and post `Moved` if the selection changed."""
+        """Select the item at `index`, and redraw and post `ActivatedTopic` if the selection changed."""
         self._has_user_selected = True
         if index != self._selected_index:
             self._selected_index = index

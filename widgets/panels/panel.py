@@ -8,10 +8,10 @@ from typing import Final
 from textual.geometry import Region
 
 from ktui.frozen import frozen
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width, cut_line, fit_line
 
-SIDES: Final = 5
+ROW_OVERHEAD: Final = 5
 """The number of cells in a row taken up by the borders, the selection mark and padding."""
 RULE: Final = Tone.RULE
 
@@ -57,10 +57,10 @@ class PlacedPanel:
 
 def inner_width(width: int, *, is_boxed: bool) -> int:
     """Return the number of cells available for row text in a panel that is `width` cells wide."""
-    return max(0, width - (SIDES if is_boxed else SIDES - 2))
+    return max(0, width - (ROW_OVERHEAD if is_boxed else ROW_OVERHEAD - 2))
 
 
-def head_line(placed: PlacedPanel) -> tuple[Line, Line, Line]:
+def top_border(placed: PlacedPanel) -> tuple[Line, Line, Line]:
     """Return a panel's top border in three parts: before the title, the title, and after it.
 
     For example: `╭─ Brokers ──────── leaders   disk ─╮`.
@@ -71,13 +71,13 @@ def head_line(placed: PlacedPanel) -> tuple[Line, Line, Line]:
     notes = panel.notes if cell_width(panel.title) + cell_width(panel.notes) + 3 <= available else ()
     title = cut_line(panel.title, available)
     remaining = available - cell_width(title) - (cell_width(notes) + 2 if notes else 0)
-    shown_notes = (Run(" "), *notes, Run(" ")) if notes else ()
-    return (Run(start, tone),), title, (Run("─" * remaining, tone), *shown_notes, Run(end, tone))
+    shown_notes = (TextRun(" "), *notes, TextRun(" ")) if notes else ()
+    return (TextRun(start, tone),), title, (TextRun("─" * remaining, tone), *shown_notes, TextRun(end, tone))
 
 
-def foot_line(placed: PlacedPanel) -> Line:
+def bottom_border(placed: PlacedPanel) -> Line:
     """Return the bottom border of a boxed panel."""
-    return (Run(f"╰{'─' * (placed.region.width - 2)}╯", placed.panel.tone),)
+    return (TextRun(f"╰{'─' * (placed.region.width - 2)}╯", placed.panel.tone),)
 
 
 def row_text(placed: PlacedPanel, number: int) -> Line:

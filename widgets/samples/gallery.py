@@ -23,7 +23,7 @@ from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.samples.gallery_rates import RATE_COLUMNS, rate_rows, rates_chart
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone, line
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 
 TOPICS = 200_000
 COMMANDS = ("topics", "topic", "brokers", "quorum", "problems", "create")
@@ -49,10 +49,10 @@ COLUMNS = (
     ColumnSpec("policy", "CLEANUP", 16, rank=5),
 )
 HEALTH = (
-    (Run("ok", Tone.MUTED), ""),
-    (Run("at min ISR", Tone.NORMAL), ""),
-    (Run("UNDER MIN ISR 2", Tone.WARN), Run("▲", Tone.WARN)),
-    (Run("OFFLINE 1", Tone.BAD), Run("✕", Tone.BAD)),
+    (TextRun("ok", Tone.MUTED), ""),
+    (TextRun("at min ISR", Tone.NORMAL), ""),
+    (TextRun("UNDER MIN ISR 2", Tone.WARN), TextRun("▲", Tone.WARN)),
+    (TextRun("OFFLINE 1", Tone.BAD), TextRun("✕", Tone.BAD)),
 )
 
 
@@ -80,7 +80,7 @@ class Gallery(App[None]):
         self._marked: frozenset[Hashable] = frozenset()
 
     def compose(self) -> ComposeResult:
-        yield StatusLine(status(0))
+        yield StatusLine(sample_status(0))
         yield BigTable(COLUMNS, empty_text="No topic matches.", sort=("rate", True), id="table")
         yield LinesPanel(OVERVIEW, focusable=True, id="lines")
         yield BigTable(RATE_COLUMNS, id="rates")
@@ -96,7 +96,7 @@ class Gallery(App[None]):
     def _show_rows(self) -> None:
         """Fill the tables and the chart with sample data for the current tick and filter."""
         count = TOPICS // 10 ** len(self.query_one(FilterBar).text)
-        rows = MadeUpTopics(count, turn=self._turn, marked=self._marked)
+        rows = SampleTopicModel(count, turn=self._turn, marked=self._marked)
         self.query_one("#table", BigTable).show(rows)
         self.query_one("#rates", BigTable).show(rate_rows(self._turn))
         self.query_one(Chart).show(rates_chart(self._turn))
@@ -118,7 +118,7 @@ class Gallery(App[None]):
     def action_tick(self) -> None:
         """Advance the sample data by one second."""
         self._turn += 1
-        self.query_one(StatusLine).show(status(self._turn))
+        self.query_one(StatusLine).show(sample_status(self._turn))
         self._show_rows()
 
     def action_notice(self) -> None:
@@ -158,13 +158,13 @@ class Gallery(App[None]):
         """Simulate filtering the sample table, and show the row count in the filter bar."""
         self._show_rows()
         rows = self.query_one("#table", BigTable).model.count
-        self.query_one(FilterBar).set_note(line(Run(f"{rows:,} of {TOPICS:,}", Tone.MUTED)))
+        self.query_one(FilterBar).set_note(line(TextRun(f"{rows:,} of {TOPICS:,}", Tone.MUTED)))
 
     @on(ConfirmName.Confirmed)
     async def _simulate_deletion(self, event: ConfirmName.Confirmed) -> None:
         """Show a deletion's progress in the dialog, and report success a second later."""
         event.dialog.set_status((line("The deletion was accepted. Waiting for it to complete."),))
-        self.set_timer(1, lambda: event.dialog.finish((line(Run("The topic was deleted.", Tone.GOOD)),)))
+        self.set_timer(1, lambda: event.dialog.finish((line(TextRun("The topic was deleted.", Tone.GOOD)),)))
 
 
 def _validate_topic_form(values: Values) -> Values:
@@ -189,7 +189,7 @@ def _command_preview(values: Values) -> str:
 
 
 # Sample data
-class MadeUpTopics:
+class SampleTopicModel:
     """A row model of `count` sample topics, generated on demand. `turn` varies some of the rates."""
 
     def __init__(self, count: int, *, turn: int = 0, marked: frozenset[Hashable] = frozenset()) -> None:
@@ -202,14 +202,14 @@ class MadeUpTopics:
         health, symbol = HEALTH[(index % 97 == 5) + (index % 31 == 7) * 2 + (index % 113 == 11) * 3]
         rate = (index * 7919) % 9000 + (self._turn if index % 10 == 3 else 0)
         cells = (
-            Run(f"topic-{index:06d}.events"),
-            Run(str(index % 48 + 1)),
-            Run("3"),
+            TextRun(f"topic-{index:06d}.events"),
+            TextRun(str(index % 48 + 1)),
+            TextRun("3"),
             health,
-            Run(f"{rate:,}"),
-            Run(f"{index % 97}G"),
-            Run("7d", Tone.MUTED),
-            Run("delete", Tone.MUTED),
+            TextRun(f"{rate:,}"),
+            TextRun(f"{index % 97}G"),
+            TextRun("7d", Tone.MUTED),
+            TextRun("delete", Tone.MUTED),
         )
         return Row(index, cells, marked=index in self._marked, sign=symbol)
 
@@ -218,18 +218,18 @@ class MadeUpTopics:
         return key if isinstance(key, int) and key < self.count else None
 
 
-def status(turn: int) -> tuple[StatusSegment, ...]:
+def sample_status(turn: int) -> tuple[StatusSegment, ...]:
     """Return sample status line segments for tick number `turn`."""
     return (
-        StatusSegment(line(Run("local", Tone.ACCENT))),
-        StatusSegment(line(Run("gallery", Tone.ACCENT)), rank=1),
+        StatusSegment(line(TextRun("local", Tone.ACCENT))),
+        StatusSegment(line(TextRun("gallery", Tone.ACCENT)), rank=1),
         StatusSegment(line("KRaft"), rank=2),
-        StatusSegment(line("ctrl ", Run("101", Tone.MARK), " e7")),
+        StatusSegment(line("ctrl ", TextRun("101", Tone.MARK), " e7")),
         StatusSegment(line("3/3 brokers")),
         StatusSegment(line("200,000 topics"), rank=3),
-        StatusSegment(line(Run("▲ UNDER MIN ISR 12", Tone.WARN))),
+        StatusSegment(line(TextRun("▲ UNDER MIN ISR 12", Tone.WARN))),
         StatusSegment(line(f"{12_400 + turn:,}/s"), rank=5, grow_right=True),
-        StatusSegment(line(Run("live", Tone.GOOD)), grow_right=True),
+        StatusSegment(line(TextRun("live", Tone.GOOD)), grow_right=True),
     )
 
 
@@ -249,23 +249,36 @@ KEYS = (
 
 OVERVIEW: tuple[Line, ...] = (
     line(
-        Run("Health    ", Tone.TITLE), "offline 0  ", Run("UNDER MIN ISR 12", Tone.WARN), "  at min ISR 196"
+        TextRun("Health    ", Tone.TITLE),
+        "offline 0  ",
+        TextRun("UNDER MIN ISR 12", Tone.WARN),
+        "  at min ISR 196",
     ),
-    line(Run("Brokers   ", Tone.TITLE), "1 ", Run("●", Tone.GOOD), "  2 ", Run("✕ missing 41 s", Tone.BAD)),
-    line(Run("Quorum    ", Tone.TITLE), Run("101 ◆", Tone.MARK), " e7  102 ", Run("●", Tone.GOOD)),
+    line(
+        TextRun("Brokers   ", Tone.TITLE),
+        "1 ",
+        TextRun("●", Tone.GOOD),
+        "  2 ",
+        TextRun("✕ missing 41 s", Tone.BAD),
+    ),
+    line(
+        TextRun("Quorum    ", Tone.TITLE), TextRun("101 ◆", Tone.MARK), " e7  102 ", TextRun("●", Tone.GOOD)
+    ),
     (),
     *(
-        line(Run(f"{tone.value:<10}", tone), " text in the tone ", Run("a changed word", tone))
+        line(TextRun(f"{tone.value:<10}", tone), " text in the tone ", TextRun("a changed word", tone))
         for tone in Tone
     ),
     (),
-    *(line(Run(f"14:{minute:02d}:07", Tone.MUTED), f"  change {minute}") for minute in range(60)),
+    *(line(TextRun(f"14:{minute:02d}:07", Tone.MUTED), f"  change {minute}") for minute in range(60)),
 )
 
 DELETION: tuple[Line, ...] = (
-    line(Run("invoices", Tone.MARK), "   id 7qXcA9vVQ-2s   in  ", Run("prod-eu (production)", Tone.BAD)),
+    line(
+        TextRun("invoices", Tone.MARK), "   id 7qXcA9vVQ-2s   in  ", TextRun("prod-eu (production)", Tone.BAD)
+    ),
     line("6 partitions · RF 3 · 1.2 GB · 402 msg/s now · last write 0.2 s ago"),
     line("Read by    billing (3 members, lag 12)   archiver (empty since 2 d)"),
-    line(Run("▲ The topic has active producers and consumers.", Tone.WARN)),
+    line(TextRun("▲ The topic has active producers and consumers.", Tone.WARN)),
     line("Its definition will be saved, but not its data."),
 )

@@ -8,9 +8,9 @@ from typing import Final
 
 from ktui.widgets.charts.chart_axes import short_number
 from ktui.widgets.charts.chart_data import ChartData, ChartSeries
-from ktui.widgets.charts.sparklines import Fold, Glyphs, SparkShape, Values, rate_cell, rate_column
+from ktui.widgets.charts.sparklines import Aggregation, Glyphs, SparkShape, Values, rate_cell, rate_column
 from ktui.widgets.tables.rows import Row, RowModel, TupleModel
-from ktui.widgets.text.cells import ColumnSpec, Run, Tone
+from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone
 
 SAMPLES: Final = 300
 FIRST_AT: Final = 1_766_498_400.0
@@ -22,11 +22,11 @@ RATE_COLUMNS: Final = (
     rate_column("peaks", "PEAKS", rank=2),
     rate_column("ascii", "ASCII", rank=3),
 )
-PEAKS: Final = SparkShape(fold=Fold.MAX)
+PEAKS: Final = SparkShape(fold=Aggregation.MAX)
 ASCII: Final = SparkShape(Glyphs.ASCII)
 
 
-def rates(kind: int, turn: int) -> Values:
+def sample_rates(kind: int, turn: int) -> Values:
     """Return the latest sample rates for a traffic pattern, given as an index into `KINDS`."""
     return tuple(_sample_rate(kind, number) for number in range(turn, turn + (4 if kind == 5 else SAMPLES)))
 
@@ -56,13 +56,13 @@ def rate_rows(turn: int) -> RowModel:
 
 def _rate_row(kind: int, turn: int) -> Row:
     """Return a row that shows one sample traffic pattern in every sparkline style."""
-    values = rates(kind, turn)
+    values = sample_rates(kind, turn)
     newest = values[-1]
     number = "?" if newest is None else short_number(newest)
     tone = Tone.MUTED if newest == 0 else Tone.NORMAL
     settled = SparkShape(per_cell=5, newest=turn + len(values) - 1)
     cells = (
-        Run(KINDS[kind]),
+        TextRun(KINDS[kind]),
         rate_cell(number, values, tone=tone),
         rate_cell(number, values, top=9000.0, tone=tone),
         rate_cell(number, values, tone=tone, shape=settled),
@@ -75,5 +75,5 @@ def _rate_row(kind: int, turn: int) -> Row:
 def rates_chart(turn: int) -> ChartData:
     """Return chart data for three sample traffic patterns over five minutes."""
     times = tuple(FIRST_AT + number for number in range(turn, turn + SAMPLES))
-    series = [ChartSeries(KINDS[kind], times, rates(kind, turn)) for kind in range(3)]
+    series = [ChartSeries(KINDS[kind], times, sample_rates(kind, turn)) for kind in range(3)]
     return ChartData("Sample topics", tuple(series), unit="msg/s", zone=UTC, note="5 minutes at 1 s")

@@ -21,7 +21,7 @@ from ktui.widgets.text.tones import ToneStyles, tone_css
 
 HEADER_HEIGHT = 1
 EMPTY_TEXT_LINE = 2
-MOST_DRAWN = 1_000
+MAX_CACHED_ROWS = 1_000
 """The maximum number of rendered rows to cache."""
 
 
@@ -378,7 +378,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
             if old and is_unchanged
             else _RenderedLine(self._painter.row(row, width, cursor=cursor), row, cursor)
         )
-        if len(self._row_cache) >= MOST_DRAWN:
+        if len(self._row_cache) >= MAX_CACHED_ROWS:
             self._row_cache.clear()
         self._row_cache[index] = new
         return new

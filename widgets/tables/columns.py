@@ -8,12 +8,12 @@ from ktui.frozen import frozen
 from ktui.widgets.text.cells import ColumnSpec
 
 GAP = 1
-WIDEST = 200
+MAX_SPREAD_WIDTH = 200
 """The width beyond which only the last column grows, so that names stay close enough to their numbers to follow."""
 
 
 @frozen
-class Placed:
+class PlacedColumn:
     """A visible column with its index among all columns, its start cell and its width."""
 
     index: int
@@ -22,7 +22,7 @@ class Placed:
     width: int
 
 
-def lay_out(columns: Sequence[ColumnSpec], width: int) -> tuple[Placed, ...]:
+def lay_out(columns: Sequence[ColumnSpec], width: int) -> tuple[PlacedColumn, ...]:
     """Choose the columns that fit in `width` cells and assign their positions and widths.
 
     Columns keep their order and are one cell apart.
@@ -34,7 +34,7 @@ def lay_out(columns: Sequence[ColumnSpec], width: int) -> tuple[Placed, ...]:
         extra = max(0, min(spare, columns[index].width - widths[index]))
         widths[index] += extra
         spare -= extra
-    excess = max(0, min(spare, width - WIDEST))
+    excess = max(0, min(spare, width - MAX_SPREAD_WIDTH))
     spare -= excess
     growing = [index for index in visible if columns[index].grow]
     for position, index in enumerate(growing):
@@ -65,11 +65,11 @@ def _total_width(widths: dict[int, int]) -> int:
     return sum(widths.values()) + GAP * max(0, len(widths) - 1)
 
 
-def _place_columns(columns: Sequence[ColumnSpec], widths: dict[int, int]) -> tuple[Placed, ...]:
+def _place_columns(columns: Sequence[ColumnSpec], widths: dict[int, int]) -> tuple[PlacedColumn, ...]:
     """Position the columns from left to right, given their widths by index."""
-    placed: list[Placed] = []
+    placed: list[PlacedColumn] = []
     start = 0
     for index, width in widths.items():
-        placed.append(Placed(index, columns[index], start, width))
+        placed.append(PlacedColumn(index, columns[index], start, width))
         start += width + GAP
     return tuple(placed)

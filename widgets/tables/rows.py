@@ -6,7 +6,7 @@ from collections.abc import Hashable, Sequence
 from typing import Protocol
 
 from ktui.frozen import frozen
-from ktui.widgets.text.cells import Cell, Run, Tone
+from ktui.widgets.text.cells import Cell, TextRun, Tone
 
 
 @frozen
@@ -20,7 +20,7 @@ class Row:
     cells: tuple[Cell, ...]
     tone: Tone = Tone.NORMAL
     marked: bool = False
-    sign: str | Run = ""
+    sign: str | TextRun = ""
 
 
 class RowModel(Protocol):

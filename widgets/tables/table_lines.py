@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui.widgets.tables.columns import GAP, Placed
+from ktui.widgets.tables.columns import GAP, PlacedColumn
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import SELECTED_MARK, Align, Cell, ColumnSpec, Line, Run, Tone, as_line
+from ktui.widgets.text.cells import SELECTED_MARK, Align, Cell, ColumnSpec, Line, TextRun, Tone, as_line
 from ktui.widgets.text.fitting import cut_middle, fit, fit_line
 
 GUTTER: Final = 3
@@ -15,7 +15,7 @@ GUTTER: Final = 3
 MARK_SIGN: Final = "*"
 
 
-def header_line(columns: Sequence[Placed], sort: tuple[str, bool] | None) -> Run:
+def header_line(columns: Sequence[PlacedColumn], sort: tuple[str, bool] | None) -> TextRun:
     """Return the column titles as one run, with an arrow on the sorted column.
 
     `sort` is the sorted column's key and whether the order is descending.
@@ -28,15 +28,17 @@ def header_line(columns: Sequence[Placed], sort: tuple[str, bool] | None) -> Run
         if arrow and spec.align is Align.LEFT:
             title = title.rstrip()
         parts.append(fit(title + arrow, placed.width) + " " * GAP)
-    return Run("".join(parts).rstrip(), Tone.TITLE)
+    return TextRun("".join(parts).rstrip(), Tone.TITLE)
 
 
-def row_runs(row: Row, columns: Sequence[Placed], width: int, *, is_selected: bool) -> Iterator[Run]:
+def row_runs(
+    row: Row, columns: Sequence[PlacedColumn], width: int, *, is_selected: bool
+) -> Iterator[TextRun]:
     """Yield the text runs of a row's gutter and cells, exactly `width` cells in total.
 
     The caller applies the row's tone to runs in the normal tone.
     """
-    yield Run(SELECTED_MARK if is_selected else " ", Tone.MARK)
+    yield TextRun(SELECTED_MARK if is_selected else " ", Tone.MARK)
     yield from fit_line(_gutter_symbol(row), GUTTER - 1)
     used = GUTTER
     for placed in columns:
@@ -45,21 +47,21 @@ def row_runs(row: Row, columns: Sequence[Placed], width: int, *, is_selected: bo
         yield from _fit_cell(cell, column_width, placed.spec)
         used += column_width
         gap = min(GAP, width - used)
-        yield Run(" " * gap)
+        yield TextRun(" " * gap)
         used += gap
-    yield Run(" " * (width - used))
+    yield TextRun(" " * (width - used))
 
 
-def _gutter_symbol(row: Row) -> Run:
+def _gutter_symbol(row: Row) -> TextRun:
     """Return the mark for a marked row, or otherwise the row's own symbol."""
     if row.marked:
-        return Run(MARK_SIGN, Tone.MARK)
-    return row.sign if isinstance(row.sign, Run) else Run(row.sign)
+        return TextRun(MARK_SIGN, Tone.MARK)
+    return row.sign if isinstance(row.sign, TextRun) else TextRun(row.sign)
 
 
 def _fit_cell(cell: Cell, width: int, spec: ColumnSpec) -> Line:
     """Pad or truncate a cell to its column's width. Names are truncated in the middle."""
     runs = as_line(cell)
     if spec.holds_names and len(runs) == 1:
-        runs = (Run(cut_middle(runs[0].text, width), runs[0].tone),)
+        runs = (TextRun(cut_middle(runs[0].text, width), runs[0].tone),)
     return fit_line(runs[0] if len(runs) == 1 else runs, width, spec.align)

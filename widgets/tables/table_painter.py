@@ -6,11 +6,11 @@ from rich.style import Style
 from textual.strip import Strip
 
 from ktui.aliases import method_aliases
-from ktui.widgets.tables.columns import GAP, Placed, lay_out
+from ktui.widgets.tables.columns import GAP, PlacedColumn, lay_out
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.tables.table_lines import GUTTER, header_line, row_runs
-from ktui.widgets.text.cells import ColumnSpec, Run, Tone, line
-from ktui.widgets.text.painting import line_strip, strip_of
+from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone, line
+from ktui.widgets.text.painting import build_strip, line_strip
 from ktui.widgets.text.tones import ToneStyles
 
 
@@ -21,7 +21,7 @@ class TablePainter:
     def __init__(self, columns: tuple[ColumnSpec, ...], styles: ToneStyles) -> None:
         self._styles = styles
         self.columns = columns
-        self._placed: tuple[Placed, ...] = ()
+        self._placed: tuple[PlacedColumn, ...] = ()
         self._width = -1
 
     def use_columns(self, columns: tuple[ColumnSpec, ...]) -> None:
@@ -29,7 +29,7 @@ class TablePainter:
         self.columns = columns
         self._width = -1
 
-    def column_layout(self, width: int) -> tuple[Placed, ...]:
+    def column_layout(self, width: int) -> tuple[PlacedColumn, ...]:
         """Return the visible columns and their positions at `width`, cached for the last width."""
         if width != self._width:
             self._width = width
@@ -50,7 +50,7 @@ class TablePainter:
 
     def placeholder(self, text: str, width: int) -> Strip:
         """Render a line of muted text, such as the message for an empty table."""
-        return line_strip(line(Run(" " * GUTTER + text, Tone.MUTED)), width, self._styles)
+        return line_strip(line(TextRun(" " * GUTTER + text, Tone.MUTED)), width, self._styles)
 
     def row(self, row: Row, width: int, *, cursor: bool) -> Strip:
         """Render a row, highlighted if `cursor` is set."""
@@ -60,4 +60,4 @@ class TablePainter:
             return self._styles.selected(shown) if cursor else self._styles[shown]
 
         runs = row_runs(row, self.column_layout(width), width, is_selected=cursor)
-        return strip_of(((run.text, style(run.tone)) for run in runs), width)
+        return build_strip(((run.text, style(run.tone)) for run in runs), width)

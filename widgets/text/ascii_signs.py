@@ -21,11 +21,11 @@ _REPLACEMENTS: Final = {
 TABLE: Final = str.maketrans({
     sign: plain for signs, plains in _REPLACEMENTS.items() for sign, plain in zip(signs, plains, strict=True)
 })  # fmt: skip
-SIGNS: Final = frozenset("".join(_REPLACEMENTS))
+REPLACED_SYMBOLS: Final = frozenset("".join(_REPLACEMENTS))
 """The characters that have an ASCII replacement."""
 
 
-class AsciiSigns(LineFilter):
+class AsciiFilter(LineFilter):
     """A line filter that replaces known symbols with ASCII. Text from other sources must not contain them."""
 
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:

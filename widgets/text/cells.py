@@ -50,7 +50,7 @@ class Align(StrEnum):
 
 
 @frozen
-class Run:
+class TextRun:
     """A piece of text in a single tone. The text must already be free of control characters."""
 
     text: str
@@ -59,8 +59,8 @@ class Run:
     """Whether to omit the run entirely, instead of truncating it, if it does not fit."""
 
 
-Line = tuple[Run, ...]
-Cell = Run | Line
+Line = tuple[TextRun, ...]
+Cell = TextRun | Line
 
 
 @method_aliases(least="narrowest_width")
@@ -92,14 +92,14 @@ class ColumnSpec:
         return min(self.width, self.min_width) if self.min_width else self.width
 
 
-def line(*parts: str | Run) -> Line:
+def line(*parts: str | TextRun) -> Line:
     """Build a line from text runs and plain strings."""
-    return tuple(Run(part) if isinstance(part, str) else part for part in parts)
+    return tuple(TextRun(part) if isinstance(part, str) else part for part in parts)
 
 
 def as_line(cell: Cell) -> Line:
     """Return a cell as a line, wrapping a single run in a tuple."""
-    return (cell,) if isinstance(cell, Run) else cell
+    return (cell,) if isinstance(cell, TextRun) else cell
 
 
 def plain(cell: Cell) -> str:

@@ -24,7 +24,7 @@ _COLOURS: Final = {
 }
 
 
-def escaped(line: Line, *, has_colours: bool = True) -> str:
+def to_ansi(line: Line, *, has_colours: bool = True) -> str:
     """Return a line as a string styled with ANSI escape sequences in the terminal's own colours.
 
     As in every run, the text must be free of control characters.

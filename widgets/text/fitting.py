@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from rich.cells import cell_len
 
-from ktui.widgets.text.cells import Align, Cell, Line, Run, Tone, as_line
+from ktui.widgets.text.cells import Align, Cell, Line, TextRun, Tone, as_line
 
 ELLIPSIS = "…"
 
@@ -72,7 +72,7 @@ def cut_line(whole: Line, width: int) -> Line:
     """Truncate a line to `width` cells with an ellipsis. A spare run that does not fit is omitted instead."""
     if cell_width(whole) <= width:
         return whole
-    runs: list[Run] = []
+    runs: list[TextRun] = []
     remaining = width
     for index, run in enumerate(whole):
         is_last = all(not later.text or later.is_spare for later in whole[index + 1 :])
@@ -82,20 +82,20 @@ def cut_line(whole: Line, width: int) -> Line:
             remaining -= needed
             continue
         if remaining > 0 and not run.is_spare:
-            runs.append(Run(head(run.text, remaining - 1) + ELLIPSIS, run.tone))
+            runs.append(TextRun(head(run.text, remaining - 1) + ELLIPSIS, run.tone))
         break
     return tuple(runs)
 
 
 def fit_line(cell: Cell, width: int, align: Align = Align.LEFT) -> Line:
     """Pad or truncate a run or line to exactly `width` cells."""
-    if isinstance(cell, Run) and cell.tone is not Tone.CHANGED:
-        return (Run(fit(cell.text, width, align), cell.tone),)
+    if isinstance(cell, TextRun) and cell.tone is not Tone.CHANGED:
+        return (TextRun(fit(cell.text, width, align), cell.tone),)
     shown = cut_line(as_line(cell), width)
     missing = width - cell_width(shown)
     if missing <= 0:
         return shown
-    padding = Run(" " * missing)
+    padding = TextRun(" " * missing)
     return (padding, *shown) if align is Align.RIGHT else (*shown, padding)
 
 
@@ -104,7 +104,7 @@ def wrap_line(whole: Line, width: int) -> tuple[Line, ...]:
     if width <= 0 or cell_width(whole) <= width:
         return (whole,)
     lines: list[Line] = []
-    current: list[Run] = []
+    current: list[TextRun] = []
     used = 0
     for word in _split_words(whole):
         for piece in _split_long_word(word, width):
@@ -124,28 +124,28 @@ def wrap_line(whole: Line, width: int) -> tuple[Line, ...]:
     return tuple(lines)
 
 
-def _split_words(line: Line) -> Iterator[Run]:
+def _split_words(line: Line) -> Iterator[TextRun]:
     """Split a line into runs that are each a word or a sequence of spaces, keeping their tones."""
     for run in line:
         start = 0
         for index in range(1, len(run.text) + 1):
             if index == len(run.text) or (run.text[index] == " ") != (run.text[index - 1] == " "):
-                yield Run(run.text[start:index], run.tone)
+                yield TextRun(run.text[start:index], run.tone)
                 start = index
 
 
-def _split_long_word(word: Run, width: int) -> Iterator[Run]:
+def _split_long_word(word: TextRun, width: int) -> Iterator[TextRun]:
     """Split a word into pieces of at most `width` cells."""
     rest = word.text
     while text_width(rest) > width:
         part = head(rest, width) or rest[0]
-        yield Run(part, word.tone)
+        yield TextRun(part, word.tone)
         rest = rest[len(part) :]
     if rest:
-        yield Run(rest, word.tone)
+        yield TextRun(rest, word.tone)
 
 
-def _strip_trailing_spaces(runs: list[Run]) -> Line:
+def _strip_trailing_spaces(runs: list[TextRun]) -> Line:
     """Return the runs as a line, without any trailing runs of whitespace."""
     stripped = list(runs)
     while stripped and stripped[-1].text.isspace():

@@ -13,7 +13,7 @@ from ktui.widgets.text.fitting import fit_line
 from ktui.widgets.text.tones import ToneStyles
 
 
-def strip_of(pieces: Iterable[tuple[str, Style]], width: int) -> Strip:
+def build_strip(pieces: Iterable[tuple[str, Style]], width: int) -> Strip:
     """Build a strip from (text, style) pieces that total `width` cells, merging neighbours that look the same."""
     texts: list[str] = []
     styles: list[Style] = []
@@ -33,7 +33,7 @@ def strip_of(pieces: Iterable[tuple[str, Style]], width: int) -> Strip:
 
 def line_strip(whole: Line, width: int, styles: ToneStyles) -> Strip:
     """Convert a line to a styled strip of exactly `width` cells."""
-    return strip_of(((run.text, styles[run.tone]) for run in fit_line(whole, width)), width)
+    return build_strip(((run.text, styles[run.tone]) for run in fit_line(whole, width)), width)
 
 
 def _is_same_whitespace(text: str, style: Style, other: Style) -> bool:

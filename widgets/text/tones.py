@@ -53,7 +53,7 @@ SERIES_COLOURS: Final = {
     ":ansi": ("ansi_cyan", "ansi_magenta", "ansi_green", "ansi_blue", "ansi_bright_magenta", "ansi_default"),
 }
 """The chart series colours by theme. They stay distinct with colour blindness and in 256 colours."""
-OWN_COLOURS: Final = {True: ("#e0e0e0", "#121212"), False: ("#1f1f1f", "#ffffff")}
+DEFAULT_EXPORT_COLOURS: Final = {True: ("#e0e0e0", "#121212"), False: ("#1f1f1f", "#ffffff")}
 """The foreground and background that stand in for the terminal's defaults in exports, by whether the theme is dark."""
 
 # With 16 colours, no subtle background is sure to differ from the default, and monochrome has none at all.

@@ -8,18 +8,18 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.acls.model import ALL, AclEntry, Pattern, Permission, ResourceKind
+from ktui.adapters.acls.model import ALL_OPERATIONS, AclEntry, AclPatternType, Permission, ResourceKind
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.protocol.error_codes import ErrorCode, check, refusal
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code, raise_for_code
 from ktui.adapters.common.errors import ConfigError, RequestError
 
 _ANY: Final = 1
 _KINDS: Final[Mapping[int, str]] = dict(enumerate(ResourceKind, 2))
-_PATTERNS: Final[Mapping[int, str]] = dict(enumerate(Pattern, 3))
+_PATTERNS: Final[Mapping[int, str]] = dict(enumerate(AclPatternType, 3))
 _PERMISSIONS: Final[Mapping[int, str]] = {2: Permission.DENY, 3: Permission.ALLOW}
-_OPERATIONS: Final[Mapping[int, str]] = {2: ALL, **dict(enumerate(AclOperation, 3))}
+_OPERATIONS: Final[Mapping[int, str]] = {2: ALL_OPERATIONS, **dict(enumerate(AclOperation, 3))}
 _READ_PERMISSION: Final = "Describe on Cluster"
 _ALTER_PERMISSION: Final = "Alter on Cluster"
 NO_AUTHORIZER: Final = "no authorizer is configured, so every principal has full access"
@@ -42,7 +42,7 @@ async def describe_acls(link: Link, kind: ResourceKind | None = None) -> tuple[A
     response = await exchange(link, ApiKey.DESCRIBE_ACLS, request)
     if response.error_code == ErrorCode.SECURITY_DISABLED:
         raise _request_error(response.error_code, response.error_message, _READ_PERMISSION)
-    check(
+    raise_for_code(
         response.error_code, response.error_message, needs=_READ_PERMISSION, asked=ApiKey.DESCRIBE_ACLS.title
     )
     return tuple(
@@ -118,8 +118,8 @@ async def delete_acls(link: Link, entries: Sequence[AclEntry]) -> list[int | Req
 def _request_error(code: int, message: str | None, needs: str) -> RequestError:
     """Return the exception for an error code, with a clearer message if the cluster has no authorizer."""
     if code == ErrorCode.SECURITY_DISABLED:
-        return refusal(code, NO_AUTHORIZER)
-    return refusal(code, message, needs=needs)
+        return error_for_code(code, NO_AUTHORIZER)
+    return error_for_code(code, message, needs=needs)
 
 
 def _decode(names: Mapping[int, str], code: int, label: str) -> str:

@@ -9,18 +9,18 @@ from ktui.adapters.acls.model import Quota
 from ktui.adapters.acls.quota_order import Entity
 from ktui.adapters.client.connections.codec import ApiKey, Fields, exchange, supports
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import check
+from ktui.adapters.client.protocol.error_codes import raise_for_code
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.common.errors import NotSupported, ProtocolError
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 
 
 async def describe_quotas(link: Link) -> tuple[Quota, ...]:
     """Return all client quotas, sorted by entity.
 
-    Raises AuthorizationError without DescribeConfigs on Cluster, and NotSupported before Kafka 2.6.
+    Raises AuthorizationError without DescribeConfigs on Cluster, and NotSupportedError before Kafka 2.6.
     """
     response = await _exchange(link, ApiKey.DESCRIBE_CLIENT_QUOTAS, {"components": [], "strict": False})
-    check(
+    raise_for_code(
         response.error_code,
         response.error_message,
         needs="DescribeConfigs on Cluster",
@@ -44,7 +44,7 @@ async def alter_quota(
 ) -> ChangeResult:
     """Set one entity's quota values by Kafka key. A value of None removes that quota.
 
-    Raises NotSupported before Kafka 2.6.
+    Raises NotSupportedError before Kafka 2.6.
     """
     entry = {
         "entity": [{"entity_type": kind, "entity_name": name} for kind, name in entity.items()],
@@ -61,9 +61,9 @@ async def alter_quota(
 
 
 async def _exchange(link: Link, api: ApiKey, values: Fields) -> Any:
-    """Send a quota request and return the response. Raises NotSupported if the server lacks the API."""
+    """Send a quota request and return the response. Raises NotSupportedError if the server lacks the API."""
     if not await supports(link, api):
-        raise NotSupported(f"the server does not support {api.title}, which requires Kafka 2.6 or later")
+        raise NotSupportedError(f"the server does not support {api.title}, which requires Kafka 2.6 or later")
     return await exchange(link, api, values)
 
 

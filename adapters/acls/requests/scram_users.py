@@ -14,9 +14,9 @@ from typing import Any, Final
 from ktui.adapters.acls.model import ScramUser
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import ErrorCode, check
+from ktui.adapters.client.protocol.error_codes import ErrorCode, raise_for_code
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.common.errors import NotSupported, ProtocolError
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 from ktui.adapters.common.secret import Secret
 from ktui.frozen import frozen
 
@@ -39,11 +39,13 @@ async def describe_scram_users(link: Link, names: Sequence[str] = ()) -> tuple[S
         link, ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, {"users": [{"name": name} for name in names]}
     )
     api_name = ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS.title
-    check(response.error_code, response.error_message, needs="Describe on Cluster", asked=api_name)
+    raise_for_code(response.error_code, response.error_message, needs="Describe on Cluster", asked=api_name)
     for result in response.results if names else ():
         # Ignoring any other error would make the user appear not to exist.
         if result.error_code != ErrorCode.RESOURCE_NOT_FOUND:
-            check(result.error_code, result.error_message, needs="Describe on Cluster", asked=api_name)
+            raise_for_code(
+                result.error_code, result.error_message, needs="Describe on Cluster", asked=api_name
+            )
     users = [
         ScramUser(
             result.user,
@@ -69,7 +71,7 @@ class ScramCredential:
     """The PBKDF2 hash. It is as sensitive as the password, because it is enough to authenticate."""
 
 
-def credential_of(password: Secret, mechanism: str, iterations: int) -> ScramCredential:
+def derive_credential(password: Secret, mechanism: str, iterations: int) -> ScramCredential:
     """Hash a password with a new random salt. This deliberately takes a few milliseconds."""
     salt, text = os.urandom(_SALT_BYTES), password.reveal().encode("utf-8", "surrogateescape")
     salted = hashlib.pbkdf2_hmac(_DIGESTS[mechanism], text, salt, iterations)
@@ -104,8 +106,8 @@ async def _alter(link: Link, user: str, request: Mapping[str, object]) -> Change
 
 
 async def _exchange(link: Link, api: ApiKey, request: Mapping[str, object]) -> Any:
-    """Send a SCRAM request and return the response, adding the required Kafka version to a NotSupported error."""
+    """Send a SCRAM request and return the response, adding the required Kafka version to a NotSupportedError error."""
     try:
         return await exchange(link, api, request)
-    except NotSupported as error:
-        raise NotSupported(f"{error}; {_VERSION_HINT}") from None
+    except NotSupportedError as error:
+        raise NotSupportedError(f"{error}; {_VERSION_HINT}") from None

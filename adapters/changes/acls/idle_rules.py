@@ -7,23 +7,30 @@ from typing import Final
 
 from ktui.adapters.acls.evaluate import OPERATIONS
 from ktui.adapters.acls.hosts import broker_notation, parse_cidr
-from ktui.adapters.acls.model import ALL, ANY_HOST, ANY_NAME, AclEntry, Pattern, ResourceKind
+from ktui.adapters.acls.model import (
+    ALL_OPERATIONS,
+    ANY_HOST,
+    ANY_NAME,
+    AclEntry,
+    AclPatternType,
+    ResourceKind,
+)
 
 _USER: Final = "User"
 _STAR: Final = "*"
 
 
-def idle_warnings(entry: AclEntry, *, has_cidr: bool | None = None) -> Iterator[str]:
+def ineffective_acl_warnings(entry: AclEntry, *, has_cidr: bool | None = None) -> Iterator[str]:
     """Yield a warning for each part of an ACL that will not match as intended, such as a literal `*` in a name.
 
     The warnings follow the exact comparisons of Kafka's own authorizer.
     """
     possible = OPERATIONS.get(ResourceKind(entry.kind), ())
-    if entry.operation not in (ALL, *possible):
+    if entry.operation not in (ALL_OPERATIONS, *possible):
         applicable = ", ".join(possible)
         yield f"{entry.operation} has no effect on a {entry.kind} resource. The operations that apply are {applicable}."
     stem = entry.name.removesuffix(_STAR)
-    if _STAR in entry.name and not (entry.name == ANY_NAME and entry.pattern == Pattern.LITERAL):
+    if _STAR in entry.name and not (entry.name == ANY_NAME and entry.pattern == AclPatternType.LITERAL):
         yield (
             f'The * in {entry.name} is not a wildcard. To match names that start with "{stem}", use that name '
             "with the prefixed pattern type."

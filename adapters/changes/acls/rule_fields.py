@@ -10,13 +10,23 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
-from ktui.adapters.acls.model import ALL, ANY_HOST, CLUSTER_NAME, AclEntry, Pattern, Permission, ResourceKind
+from ktui.adapters.acls.model import (
+    ALL_OPERATIONS,
+    ANY_HOST,
+    CLUSTER_NAME,
+    AclEntry,
+    AclPatternType,
+    Permission,
+    ResourceKind,
+)
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.typed.fields import Field, Now, OneOf, Values, whole_line
+from ktui.adapters.typed.fields import Field, FieldTimeContext, OneOf, Values, split_single
 
 Operations = Sequence[str]
-_OPERATION_NAMES: Final = {word.lower(): word for word in (ALL, *(member.value for member in AclOperation))}
+_OPERATION_NAMES: Final = {
+    word.lower(): word for word in (ALL_OPERATIONS, *(member.value for member in AclOperation))
+}
 _ROLE_OPERATIONS: Final[Mapping[str, Mapping[ResourceKind, Operations]]] = {
     "consumer": {
         ResourceKind.TOPIC: (AclOperation.READ, AclOperation.DESCRIBE),
@@ -42,7 +52,7 @@ _RESOURCE_FIELDS: Final = {
 }
 
 
-def word_of(text: str) -> str:
+def parse_acl_operation(text: str) -> str:
     """Return the canonical name of an ACL operation, ignoring case, hyphens and underscores.
 
     Raises ValueError for an unknown operation.
@@ -55,20 +65,20 @@ def word_of(text: str) -> str:
     return operation
 
 
-def _parse_operation_field(text: str, now: Now) -> str:
+def _parse_operation_field(text: str, now: FieldTimeContext) -> str:
     """Parse an ACL operation from an input field. Raises ValueError if it is unknown."""
     del now
-    return word_of(text)
+    return parse_acl_operation(text)
 
 
-RULE_FIELDS: Final = (
+ACL_FIELDS: Final = (
     OneOf("who", "Permission", (
         Field("allow_principal", "Allow", "Principal to allow, e.g. User:alice, or User:* for all users (repeatable).",
-              option="--allow-principal", metavar="PRINCIPAL", is_many=True, split=whole_line, hint="User:alice",
+              option="--allow-principal", metavar="PRINCIPAL", is_many=True, split=split_single, hint="User:alice",
               value_label="Principal"),
         Field("deny_principal", "Deny", "Principal to deny (repeatable).", option="--deny-principal",
               metavar="PRINCIPAL",
-              is_many=True, split=whole_line, hint="User:* matches all users", value_label="Principal"),
+              is_many=True, split=split_single, hint="User:* matches all users", value_label="Principal"),
     )),
     Field("operations", "Operations",
           "Operation, e.g. Read, Write, Describe or All (repeatable).", option="--operation", metavar="OP",
@@ -84,12 +94,12 @@ RULE_FIELDS: Final = (
     Field("topic", "Topics", "Topic name (repeatable).", option="--topic", metavar="TOPIC", is_many=True,
           hint="* matches all"),
     Field("group", "Group",
-          "Consumer group name (repeatable).", option="--group", metavar="GROUP", is_many=True, split=whole_line,
+          "Consumer group name (repeatable).", option="--group", metavar="GROUP", is_many=True, split=split_single,
           hint="* matches all"),
     Field("transactional_id", "Transactional ID", "Transactional ID (repeatable).", option="--transactional-id",
-          metavar="ID", is_many=True, split=whole_line, hint="for transactional producers"),
+          metavar="ID", is_many=True, split=split_single, hint="for transactional producers"),
     Field("resource_pattern_type", "Pattern type", "Match resource names exactly or by prefix.",
-          option="--resource-pattern-type", metavar="[literal|prefixed]", choices=tuple(Pattern), first=Pattern.LITERAL,
+          option="--resource-pattern-type", metavar="[literal|prefixed]", choices=tuple(AclPatternType), first=AclPatternType.LITERAL,
           hint="prefixed: match all names with this prefix"),
     Field("allow_host", "From host", "Allow only from this host (repeatable).", option="--allow-host", metavar="HOST",
           is_many=True, hint="IP address; empty: any host"),
@@ -101,13 +111,13 @@ RULE_FIELDS: Final = (
           "With --producer, include IdempotentWrite on the cluster (needed before Kafka 2.8).",
           option="--idempotent", is_flag=True, hint="needed by producers before Kafka 2.8"),
     Field("delegation_token", "Delegation token", "Delegation token ID (repeatable).", option="--delegation-token",
-          metavar="ID", is_many=True, split=whole_line, hint="* matches all"),
+          metavar="ID", is_many=True, split=split_single, hint="* matches all"),
     Field("user_principal", "User resource", "User resource for token operations, e.g. User:alice.",
-          option="--user-principal", metavar="PRINCIPAL", is_many=True, split=whole_line, hint="User:alice"),
+          option="--user-principal", metavar="PRINCIPAL", is_many=True, split=split_single, hint="User:alice"),
 )  # fmt: skip
 
 
-def rules_asked(values: Values) -> tuple[AclEntry, ...]:
+def acls_from_values(values: Values) -> tuple[AclEntry, ...]:
     """Return the ACLs that the field values specify. Raises ConfigError if the values are incomplete or conflict."""
     choice, principals = values["who"]
     permission = Permission.ALLOW if choice == "allow_principal" else Permission.DENY
@@ -129,7 +139,7 @@ def rules_asked(values: Values) -> tuple[AclEntry, ...]:
     hosts, pattern = _hosts_from_values(values, permission), values["resource_pattern_type"]
     return tuple(
         AclEntry(
-            principal, kind, name, Pattern.LITERAL if roles and kind is ResourceKind.CLUSTER else pattern, operation,
+            principal, kind, name, AclPatternType.LITERAL if roles and kind is ResourceKind.CLUSTER else pattern, operation,
             permission, host,
         )
         for principal in _distinct(principals)
@@ -180,7 +190,7 @@ def _distinct(names: str | Iterable[str]) -> tuple[str, ...]:
     return (names,) if isinstance(names, str) else tuple(dict.fromkeys(names))
 
 
-def rule_words(entries: Iterable[AclEntry]) -> list[tuple[str, ...]]:
+def acl_command_args(entries: Iterable[AclEntry]) -> list[tuple[str, ...]]:
     """Return the options that specify exactly these ACLs, as one tuple per command and in as few commands as
     possible.
 
@@ -226,14 +236,14 @@ def _with_principals_and_hosts(values: Values, principals: Sequence[str], hosts:
 def _field_value_sets(entries: Sequence[AclEntry]) -> Iterator[Values]:
     """Yield the sets of field values that together specify these ACLs of one principal and host.
 
-    A role is used if one matches exactly. `rules_asked` is the inverse.
+    A role is used if one matches exactly. `acls_from_values` is the inverse.
     """
     patterns = [entry.pattern for entry in entries if entry.kind != ResourceKind.CLUSTER]
-    base_values = _field_values(entries, (), next(iter(patterns), Pattern.LITERAL))
+    base_values = _field_values(entries, (), next(iter(patterns), AclPatternType.LITERAL))
     for roles in _ROLE_COMBINATIONS:
         application = {**base_values, **dict.fromkeys(roles, True), "cluster": False}
         with contextlib.suppress(ConfigError):
-            if {*rules_asked(application)} == {*entries}:
+            if {*acls_from_values(application)} == {*entries}:
                 yield application
                 return
     operations: dict[tuple[str, str, str], list[str]] = {}
@@ -268,7 +278,7 @@ def _field_values(entries: Sequence[AclEntry], operations: Operations, pattern: 
 
 def _option_args(values: Values) -> Iterator[str]:
     """Yield the command-line options for a set of field values, omitting empty and default values."""
-    for field in RULE_FIELDS:
+    for field in ACL_FIELDS:
         value = values[field.name]
         if isinstance(field, OneOf):
             choice, value = value

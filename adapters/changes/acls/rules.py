@@ -7,18 +7,18 @@ from operator import attrgetter
 from typing import Final
 
 from ktui.adapters.acls.model import (
-    ALL,
+    ALL_OPERATIONS,
     ANY_HOST,
     ANY_NAME,
     ANY_PRINCIPAL,
     AclEntry,
-    Pattern,
+    AclPatternType,
     Permission,
     ResourceKind,
-    exact,
+    quote_if_padded,
 )
 from ktui.adapters.acls.requests.acls import describe_acls
-from ktui.adapters.changes.acls.rule_fields import rule_words
+from ktui.adapters.changes.acls.rule_fields import acl_command_args
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -26,15 +26,15 @@ from ktui.adapters.common.errors import ConfigError
 
 _KNOWN_VALUES: Final = (
     (attrgetter("kind"), frozenset(ResourceKind)),
-    (attrgetter("pattern"), frozenset(Pattern)),
-    (attrgetter("operation"), frozenset({ALL, *AclOperation})),
+    (attrgetter("pattern"), frozenset(AclPatternType)),
+    (attrgetter("operation"), frozenset({ALL_OPERATIONS, *AclOperation})),
     (attrgetter("permission"), frozenset(Permission)),
 )
 """The enumerated fields of an ACL, each with the values that ktui recognizes."""
 _MAX_LISTED = 20
 
 
-async def rules_now(admin: AdminClient) -> tuple[AclEntry, ...]:
+async def fetch_current_acls(admin: AdminClient) -> tuple[AclEntry, ...]:
     """Fetch all ACLs of the cluster.
 
     Raises RequestError (SECURITY_DISABLED) if there is no authorizer, and AuthorizationError without Describe
@@ -43,7 +43,7 @@ async def rules_now(admin: AdminClient) -> tuple[AclEntry, ...]:
     return await admin.client.on_any_broker(ApiKey.DESCRIBE_ACLS, describe_acls)
 
 
-def check_entries(entries: Sequence[AclEntry]) -> None:
+def validate_acls(entries: Sequence[AclEntry]) -> None:
     """Raise ConfigError if there are no ACLs, or if one of them is invalid for any authorizer."""
     if not entries:
         raise ConfigError("Specify at least one ACL.")
@@ -57,37 +57,39 @@ def check_entries(entries: Sequence[AclEntry]) -> None:
             raise ConfigError(f"The principal must include its type, e.g. User:{entry.principal}.")
         if not entry.name:
             raise ConfigError("An ACL requires a resource name.")
-        if entry.kind == ResourceKind.CLUSTER and entry.pattern != Pattern.LITERAL:
+        if entry.kind == ResourceKind.CLUSTER and entry.pattern != AclPatternType.LITERAL:
             raise ConfigError("ACLs on the Cluster resource cannot use the prefixed pattern type.")
 
 
-def principals(entries: Iterable[AclEntry]) -> tuple[str, ...]:
+def distinct_principals(entries: Iterable[AclEntry]) -> tuple[str, ...]:
     """Return the principals of the ACLs without duplicates, in order."""
     return tuple(dict.fromkeys(entry.principal for entry in entries))
 
 
-def first_of_resource(entries: Iterable[AclEntry], others: Collection[AclEntry]) -> Iterator[str]:
+def uncovered_resources(entries: Iterable[AclEntry], others: Collection[AclEntry]) -> Iterator[str]:
     """Yield a description of each resource in `entries` that no ACL in `others` fully covers."""
     descriptions = dict.fromkeys(
-        resource_text(entry) for entry in entries if not any(_covers_all(other, entry) for other in others)
+        describe_acl_resource(entry)
+        for entry in entries
+        if not any(_covers_all(other, entry) for other in others)
     )
     yield from descriptions
 
 
 def _covers_all(other: AclEntry, entry: AclEntry) -> bool:
     """Return whether `other` applies to every resource that `entry` applies to."""
-    if entry.pattern == Pattern.PREFIXED and other.pattern == Pattern.LITERAL:
+    if entry.pattern == AclPatternType.PREFIXED and other.pattern == AclPatternType.LITERAL:
         return other.kind == entry.kind and other.name == ANY_NAME
     return other.covers(entry.kind, entry.name)
 
 
-def resource_text(entry: AclEntry) -> str:
+def describe_acl_resource(entry: AclEntry) -> str:
     """Return a phrase for an ACL's resource, such as `Topic orders` or `every Topic with the prefix ord`."""
     if entry.kind == ResourceKind.CLUSTER:
         return "the Cluster"
-    if entry.pattern == Pattern.PREFIXED:
-        return f"every {entry.kind} with the prefix {exact(entry.name)}"
-    return f"every {entry.kind}" if entry.name == ANY_NAME else f"{entry.kind} {exact(entry.name)}"
+    if entry.pattern == AclPatternType.PREFIXED:
+        return f"every {entry.kind} with the prefix {quote_if_padded(entry.name)}"
+    return f"every {entry.kind}" if entry.name == ANY_NAME else f"{entry.kind} {quote_if_padded(entry.name)}"
 
 
 def denial_warnings(entries: Iterable[AclEntry]) -> Iterator[str]:
@@ -95,19 +97,19 @@ def denial_warnings(entries: Iterable[AclEntry]) -> Iterator[str]:
     for entry in entries:
         if entry.permission == Permission.DENY and entry.principal == ANY_PRINCIPAL:
             host = "" if entry.host == ANY_HOST else f" connecting from {entry.host}"
-            yield f"This denies {entry.operation} on {resource_text(entry)} to all users{host} except super users."
+            yield f"This denies {entry.operation} on {describe_acl_resource(entry)} to all users{host} except super users."
 
 
-def kafka_rule_words(entries: Sequence[AclEntry]) -> tuple[str, ...]:
+def kafka_acl_args(entries: Sequence[AclEntry]) -> tuple[str, ...]:
     """Return the kafka-acls options of the first command for these ACLs.
 
     Returns () if a value has surrounding spaces, because kafka-acls trims them and would not find the ACL.
     """
     texts = (text for entry in entries for text in (entry.principal, entry.name, entry.host))
-    return () if any(text != text.strip() for text in texts) else rule_words(entries)[0]
+    return () if any(text != text.strip() for text in texts) else acl_command_args(entries)[0]
 
 
-def texts(entries: Sequence[AclEntry], sign: str) -> tuple[str, ...]:
+def acl_diff_lines(entries: Sequence[AclEntry], sign: str) -> tuple[str, ...]:
     """Return one line per ACL, prefixed with `sign`. A long list is cut off with "and N more"."""
     more = (f"and {len(entries) - _MAX_LISTED} more",) if len(entries) > _MAX_LISTED else ()
     return (*(f"{sign} {entry.text}" for entry in entries[:_MAX_LISTED]), *more)

@@ -8,14 +8,14 @@ from functools import partial
 from typing import ClassVar, TypeVar
 
 from ktui.adapters.acls.model import AclEntry
-from ktui.adapters.changes.acls.rule_fields import RULE_FIELDS, rules_asked
-from ktui.adapters.changes.acls.rules import check_entries, principals, rules_now
+from ktui.adapters.changes.acls.rule_fields import ACL_FIELDS, acls_from_values
+from ktui.adapters.changes.acls.rules import distinct_principals, fetch_current_acls, validate_acls
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import Change, Subject, SubjectKind
-from ktui.adapters.changes.endings import Evidence, Proof
+from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
+from ktui.adapters.changes.endings import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation
-from ktui.adapters.changes.plan import Plan
-from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.typed.fields import Values
@@ -23,7 +23,7 @@ from ktui.frozen import frozen
 
 
 @frozen
-class RulesChange(Change):
+class AclChange(Change):
     """The base class of requests to create or delete a list of ACLs."""
 
     entries: tuple[AclEntry, ...]
@@ -31,28 +31,28 @@ class RulesChange(Change):
     """All requested ACLs, including those that need no change. It is set during planning."""
 
 
-R = TypeVar("R", bound=RulesChange)
+R = TypeVar("R", bound=AclChange)
 
 
-class RulesOperation(Operation[R]):
+class AclChangeOperation(Operation[R]):
     """The base class of the operations that create and delete ACLs."""
 
-    fields = RULE_FIELDS
+    fields = ACL_FIELDS
     did: ClassVar[str]
     """The past participle used in result messages, such as `created`."""
     unseen: ClassVar[str]
     """The message for a change that the cluster accepted but that no broker reported in time."""
 
     def build_change(self, values: Values) -> R:
-        return super().build_change({"entries": rules_asked(values)})
+        return super().build_change({"entries": acls_from_values(values)})
 
     def check(self, change: R) -> None:
-        check_entries(change.entries)
+        validate_acls(change.entries)
 
-    def subject(self, change: R) -> Subject:
-        return Subject(SubjectKind.PRINCIPAL, principals(change.entries))
+    def subject(self, change: R) -> ChangeSubject:
+        return ChangeSubject(SubjectKind.PRINCIPAL, distinct_principals(change.entries))
 
-    def parameters(self, plan: Plan, change: R) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: R) -> Mapping[str, object]:
         return {"rules": [entry.text for entry in change.entries]}
 
     @abstractmethod
@@ -63,7 +63,7 @@ class RulesOperation(Operation[R]):
     def has_taken_effect(self, entries: Collection[AclEntry], there: Collection[AclEntry]) -> bool:
         """Return whether the cluster's current ACLs (`there`) reflect the change to `entries`."""
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: R) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: R) -> ChangeEvidence:
         """Send the ACL change to the controller and poll until a broker reports it. Raises RequestError if all
         are refused.
         """
@@ -77,8 +77,8 @@ class RulesOperation(Operation[R]):
         accepted = [entry for entry in change.entries if entry not in refused]
         if not accepted:
             raise next(iter(refused.values()))
-        count_text = counted(len(change.entries), "ACL")
-        return Evidence(
+        count_text = format_count(len(change.entries), "ACL")
+        return ChangeEvidence(
             lost,
             await context.wait_for_proof(Proof(True, partial(self._is_applied, context.admin, accepted))),
             done=f"{self.did.capitalize()} {f'{len(accepted)} of {count_text}' if refused else count_text}.",
@@ -90,4 +90,4 @@ class RulesOperation(Operation[R]):
 
     async def _is_applied(self, admin: AdminClient, entries: Collection[AclEntry]) -> bool:
         """Fetch the current ACLs and return whether they reflect the change."""
-        return self.has_taken_effect(entries, await rules_now(admin))
+        return self.has_taken_effect(entries, await fetch_current_acls(admin))

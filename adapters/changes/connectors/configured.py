@@ -4,31 +4,33 @@ from __future__ import annotations
 
 from ktui.adapters.changes.connectors.connector_operation import ConnectorChange
 from ktui.adapters.changes.endings import Proof
-from ktui.adapters.connectors.configuration import InvalidConfiguration, Values
-from ktui.adapters.connectors.worker import Worker
+from ktui.adapters.connectors.configuration import ConfigSecrets, InvalidConnectorConfigError
+from ktui.adapters.connectors.worker import ConnectWorker
 
 
-async def refuse_invalid(worker: Worker, connector: str, values: Values, undone: str) -> None:
+async def validate_connector_config(
+    worker: ConnectWorker, connector: str, values: ConfigSecrets, undone: str
+) -> None:
     """Have the worker validate a configuration.
 
-    Raises InvalidConfiguration, with `undone` at the start of its message, if any value is invalid.
+    Raises InvalidConnectorConfigError, with `undone` at the start of its message, if any value is invalid.
     """
     invalid = [
         setting for setting in await worker.validate(connector, values) if setting.complaint is not None
     ]
     if invalid:
-        raise InvalidConfiguration(undone, invalid)
+        raise InvalidConnectorConfigError(undone, invalid)
 
 
-def has_values(change: ConnectorChange, values: Values) -> Proof[Values]:
+def connector_config_proof(change: ConnectorChange, values: ConfigSecrets) -> Proof[ConfigSecrets]:
     """Return a `Proof` that reads the connector's configuration back and compares it with `values`."""
 
-    async def read() -> Values:
+    async def read() -> ConfigSecrets:
         return _without_name((await change.worker.configuration(change.connector)).values)
 
     return Proof(_without_name(values), read)
 
 
-def _without_name(values: Values) -> Values:
+def _without_name(values: ConfigSecrets) -> ConfigSecrets:
     """Return the values without `name`, which workers add by themselves."""
     return {name: value for name, value in values.items() if name != "name"}

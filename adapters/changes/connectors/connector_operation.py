@@ -15,21 +15,21 @@ from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     NO_CONFIRMATION,
     Change,
+    ChangeSubject,
     Confirmation,
     ConfirmKind,
-    Subject,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import Evidence, Proof
+from ktui.adapters.changes.endings import ChangeEvidence, Proof
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Plan
-from ktui.adapters.changes.shell import ktui_line
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import GuardRefused, RequestError
+from ktui.adapters.common.errors import GuardError, RequestError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.model import Connector
-from ktui.adapters.connectors.worker import NOT_FOUND, Worker
+from ktui.adapters.connectors.worker import NOT_FOUND, ConnectWorker
 from ktui.adapters.typed.fields import AnyField, Field
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
@@ -39,13 +39,13 @@ from ktui.frozen import frozen
 class ConnectorChange(Change):
     """The base class for changes to one connector through a Connect worker."""
 
-    worker: Worker
+    worker: ConnectWorker
     connector: str
 
 
 C = TypeVar("C", bound=ConnectorChange)
 CONNECTOR: Final = Field("connector", "Connector", metavar="NAME", is_needed=True, is_here=True)
-NAME_AGAIN: Final = ("NAME", "Confirm without a prompt by repeating the connector name.")
+CONFIRM_BY_NAME: Final = ("NAME", "Confirm without a prompt by repeating the connector name.")
 
 
 @method_aliases(ending="verify", has_come="is_applied", refuse="check_state")
@@ -65,20 +65,20 @@ class ConnectorOperation(Operation[C]):
     no_undo: ClassVar[str] = ""
     """The plan's undo text if no subcommand undoes this operation."""
 
-    def subject(self, change: C) -> Subject:
-        return Subject(SubjectKind.CONNECTOR, (change.connector,))
+    def subject(self, change: C) -> ChangeSubject:
+        return ChangeSubject(SubjectKind.CONNECTOR, (change.connector,))
 
     def command_args(self, change: C) -> tuple[str, ...]:
         is_typed = self.confirmation(change).kind is ConfirmKind.NAME
         confirmed = ("--confirm", change.connector) if is_typed else ()
         return ("connector", self.verb, change.connector, *confirmed, *change.worker.words)
 
-    async def plan(self, context: PlanContext, change: C) -> Draft:
-        await refuse_other_cluster(change.worker, context.identity.cluster_id)
+    async def plan(self, context: PlanContext, change: C) -> PlanDraft:
+        await check_worker_cluster(change.worker, context.identity.cluster_id)
         found = await change.worker.connector(change.connector)
         self.check_state(found)
         method, action = self.request
-        return Draft(
+        return PlanDraft(
             change,
             request=f"{method} /connectors/{change.connector}{action}",
             receiver=f"{change.worker.url}, which forwards the request to the leader worker",
@@ -90,29 +90,29 @@ class ConnectorOperation(Operation[C]):
         """Raise RequestError if the operation does not apply to the connector in its current state."""
 
     def confirmation(self, change: C) -> Confirmation:
-        return Confirmation.name(change.connector) if self.typed_again == NAME_AGAIN else NO_CONFIRMATION
+        return Confirmation.name(change.connector) if self.typed_again == CONFIRM_BY_NAME else NO_CONFIRMATION
 
     def undo(self, change: C, target: ConnectionConfig) -> str:
         """Return the plan's text on how to undo the change."""
-        return again(self.undone_by, change, target) if self.undone_by else self.no_undo
+        return connector_undo_command(self.undone_by, change, target) if self.undone_by else self.no_undo
 
-    def parameters(self, plan: Plan, change: C) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: C) -> Mapping[str, object]:
         """Return the worker's URL and the plan's facts for the audit log."""
         return {"worker": change.worker.url, "facts": list(plan.facts)}
 
     async def recheck(self, admin: AdminClient, change: C) -> None:
-        """Raise GuardRefused if the worker belongs to a different Kafka cluster."""
-        await refuse_other_cluster(change.worker, (await admin.identity()).cluster_id)
+        """Raise GuardError if the worker belongs to a different Kafka cluster."""
+        await check_worker_cluster(change.worker, (await admin.identity()).cluster_id)
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: C) -> ChangeEvidence:
         return await self.verify(context, change, await self.send(context, plan, change))
 
-    async def verify(self, context: ApplyContext, change: C, lost: str | None) -> Evidence:
+    async def verify(self, context: ApplyContext, change: C, lost: str | None) -> ChangeEvidence:
         """Wait for the change to take effect and return the evidence.
 
         `lost` is the reason why the request got no response, or None if it got one.
         """
-        return Evidence(
+        return ChangeEvidence(
             lost,
             await context.wait_for_proof(Proof(True, partial(self.is_applied, change))),
             done=f"{change.connector} is {self.done}.",
@@ -120,7 +120,7 @@ class ConnectorOperation(Operation[C]):
             unseen=f"The Connect worker accepted the request, but {change.connector} is not {self.done} yet.",
         )
 
-    async def send(self, context: ApplyContext, plan: Plan, change: C) -> str | None:
+    async def send(self, context: ApplyContext, plan: ChangePlan, change: C) -> str | None:
         """Send the request to the worker. Return the reason if the response was lost, or None."""
         context.report_sent(plan)
         method, action = self.request
@@ -148,9 +148,9 @@ class ConnectorOperation(Operation[C]):
         """Return whether the connector's status reflects the change. `found` is None if it does not exist."""
 
 
-def again(verb: str, change: ConnectorChange, target: ConnectionConfig) -> str:
+def connector_undo_command(verb: str, change: ConnectorChange, target: ConnectionConfig) -> str:
     """Return the `ktui connector` command line that undoes a change with the given subcommand."""
-    return ktui_line(("connector", verb, change.connector, *change.worker.words), target)
+    return format_ktui_command(("connector", verb, change.connector, *change.worker.words), target)
 
 
 def _task_summary(connector: Connector) -> str:
@@ -158,11 +158,11 @@ def _task_summary(connector: Connector) -> str:
     return f"{connector.running} of {len(connector.tasks)} tasks running"
 
 
-async def refuse_other_cluster(worker: Worker, cluster_id: str | None) -> None:
-    """Raise GuardRefused if the worker is known to belong to a different Kafka cluster."""
+async def check_worker_cluster(worker: ConnectWorker, cluster_id: str | None) -> None:
+    """Raise GuardError if the worker is known to belong to a different Kafka cluster."""
     worker_cluster_id = await worker.cluster_id()
     if worker_cluster_id is not None and cluster_id is not None and worker_cluster_id != cluster_id:
-        raise GuardRefused(
+        raise GuardError(
             GuardName.CLUSTER,
             f"{worker.url} belongs to cluster {worker_cluster_id}, not {cluster_id}. Nothing was changed.",
         )

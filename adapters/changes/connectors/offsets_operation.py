@@ -8,15 +8,15 @@ from dataclasses import replace
 from typing import Final, TypeVar
 
 from ktui.adapters.changes.connectors.connector_operation import (
-    NAME_AGAIN,
+    CONFIRM_BY_NAME,
     ConnectorChange,
     ConnectorOperation,
 )
-from ktui.adapters.changes.endings import Evidence
+from ktui.adapters.changes.endings import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
-from ktui.adapters.changes.plan import Draft, Plan
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import NothingToDo, RequestError
+from ktui.adapters.common.errors import NothingToDoError, RequestError
 from ktui.adapters.connectors.model import STOPPED, Connector
 from ktui.adapters.connectors.offsets import SourceOffset
 from ktui.aliases import method_aliases
@@ -45,7 +45,7 @@ C = TypeVar("C", bound=ConnectorOffsetsChange)
 class ConnectorOffsetsOperation(ConnectorOperation[C]):
     """The base class for operations that change the offsets of a stopped connector."""
 
-    typed_again = NAME_AGAIN
+    typed_again = CONFIRM_BY_NAME
 
     def check_state(self, found: Connector) -> None:
         """Raise RequestError unless the connector is stopped."""
@@ -53,12 +53,12 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
             reason = f"the connector is {found.state.lower()}. Stop it first"
             raise RequestError(0, "NOT_STOPPED", f"Cannot change the offsets of {found.name}: {reason}.")
 
-    async def plan(self, context: PlanContext, change: C) -> Draft:
+    async def plan(self, context: PlanContext, change: C) -> PlanDraft:
         draft = await super().plan(context, change)
         change = replace(change, before=await change.worker.offsets(change.connector))
         steps = tuple(self.diff_lines(change))
         if not steps:
-            raise NothingToDo(f"{change.connector} already has these offsets.")
+            raise NothingToDoError(f"{change.connector} already has these offsets.")
         return replace(
             draft, change=change, facts=(*draft.facts, *steps), undo=self.undo(change, context.target)
         )
@@ -74,7 +74,7 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
     def diff_lines(self, change: C) -> Iterator[str]:
         """Yield an "old → new" plan line for each offset that changes."""
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: C) -> ChangeEvidence:
         context.report_sent(plan)
         method, action = self.request
         response, lost = await context.await_response(

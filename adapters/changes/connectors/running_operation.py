@@ -8,12 +8,12 @@ from collections.abc import Callable
 from typing import Any, Final, TypeVar
 
 from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
-from ktui.adapters.changes.endings import Evidence, Proof
-from ktui.adapters.changes.extras import best_effort, or_none
+from ktui.adapters.changes.endings import ChangeEvidence, Proof
+from ktui.adapters.changes.extras import best_effort, unknown_to_none
 from ktui.adapters.changes.operation import ApplyContext
-from ktui.adapters.changes.plan import Plan
-from ktui.adapters.connectors.causes import cause_of
-from ktui.adapters.connectors.model import BETWEEN, RUNNING, Connector
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.connectors.causes import summarize_trace
+from ktui.adapters.connectors.model import RUNNING, TRANSIENT_STATES, Connector
 
 C = TypeVar("C", bound=ConnectorChange)
 _STABLE_FRACTION: Final = 0.2
@@ -36,22 +36,28 @@ class RunningOperation(ConnectorOperation[C]):
         A running connector is not proof, because it also keeps running if the request never arrived.
         """
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: C) -> ChangeEvidence:
         lost = await self.send(context, plan, change)
         if lost is not None and not await context.wait_for_proof(self.proof(change)):
-            return Evidence(lost, False, unknown=f"It is unknown whether {change.connector} was {self.done}.")
-        found = await settled(context, change)
+            return ChangeEvidence(
+                lost, False, unknown=f"It is unknown whether {change.connector} was {self.done}."
+            )
+        found = await wait_until_settled(context, change)
         if found is not None and self.has_taken_effect(found):
             state_text = "is running" if found.state == RUNNING else f"is still {found.state.lower()}"
-            return Evidence(lost, True, done=f"{change.connector} was {self.done} and {state_text}.")
-        return Evidence(lost, True, done=self._describe_failure(change.connector, found), is_whole=False)
+            return ChangeEvidence(lost, True, done=f"{change.connector} was {self.done} and {state_text}.")
+        return ChangeEvidence(
+            lost, True, done=self._describe_failure(change.connector, found), is_whole=False
+        )
 
     def has_taken_effect(self, found: Connector | None) -> bool:
         """Return whether the connector exists and nothing in it is failed or in transition.
 
         A paused or stopped connector stays in that state, which counts as success.
         """
-        return found is not None and not found.has_failed and not BETWEEN.intersection(_states(found))
+        return (
+            found is not None and not found.has_failed and not TRANSIENT_STATES.intersection(_states(found))
+        )
 
     def _describe_failure(self, name: str, found: Connector | None) -> str:
         """Return a message that explains why the connector is not running after the change."""
@@ -61,7 +67,7 @@ class RunningOperation(ConnectorOperation[C]):
             return f"{name} was {self.done}, but is not fully running yet."
         traces = [found.trace, *(task.trace for task in found.failed)]
         cause = next(
-            (cause for trace in traces if (cause := cause_of(trace))), "the worker reported no cause"
+            (cause for trace in traces if (cause := summarize_trace(trace))), "the worker reported no cause"
         )
         return f"{name} was {self.done} and {self.fails}: {cause}"
 
@@ -72,7 +78,7 @@ def _never(found: Connector) -> bool:
     return False
 
 
-async def settled(
+async def wait_until_settled(
     context: ApplyContext, change: ConnectorChange, is_sure: Callable[[Connector], bool] = _never
 ) -> Connector | None:
     """Poll the connector until its state stops changing or `is_sure` accepts it, and return its status.
@@ -83,14 +89,14 @@ async def settled(
     states: tuple[str, ...] = ()
 
     async def poll() -> Connector | None:
-        return or_none(await best_effort(change.worker.connector(change.connector)))
+        return unknown_to_none(await best_effort(change.worker.connector(change.connector)))
 
     def is_settled(found: Connector | None) -> bool:
         nonlocal since, states
         current = () if found is None else _states(found)
         if current != states:
             states, since = current, time.monotonic()
-        if found is None or BETWEEN.intersection(current):
+        if found is None or TRANSIENT_STATES.intersection(current):
             return False
         return is_sure(found) or time.monotonic() - since >= _STABLE_FRACTION * context.patience.wait_s
 

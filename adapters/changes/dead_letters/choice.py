@@ -14,32 +14,32 @@ from typing import Final, NamedTuple
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.dead_letters.comparison import Comparison
-from ktui.adapters.changes.dead_letters.targets import TargetTopic, target_of
+from ktui.adapters.changes.dead_letters.targets import TargetTopic, inspect_target
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.common.masking import Masks
-from ktui.adapters.dead_letters.causes import MOST_LETTERS
-from ktui.adapters.dead_letters.journal import Ending, Sent
+from ktui.adapters.dead_letters.causes import MAX_COUNTED_LETTERS
+from ktui.adapters.dead_letters.journal import BatchOutcome, JournalState
 from ktui.adapters.dead_letters.letter import (
-    MOST_RETURNS,
-    SENT_BACK,
-    Cause,
-    Letter,
+    MAX_SEND_BACKS,
+    SENT_BACK_HEADER,
+    DeadLetter,
+    FailureCause,
     LetterId,
-    letter_of,
-    own_headers,
+    application_headers,
+    parse_dead_letter,
     times_sent_back,
 )
-from ktui.adapters.dead_letters.originals import Originals, has_same_bytes
-from ktui.adapters.records.partitioning.learner import EarlierCount
+from ktui.adapters.dead_letters.originals import OriginalFetcher, has_same_bytes
+from ktui.adapters.records.partitioning.learner import PartitionGrowthDetector
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT, batch_size, fits_compressed
 from ktui.frozen import frozen
 
-RATE: Final = 100
-WAIT_S: Final = 5
+DEFAULT_SEND_RATE: Final = 100
+DEFAULT_TRIAL_WAIT_S: Final = 5
 CAME_BACK_TWICE: Final = "already sent back twice, and failed again both times"
 NO_ORIGIN: Final = "no header identifies the source topic. Choose a target topic with --to"
 _MAX_TOPIC_NAME_LENGTH: Final = 249
@@ -47,7 +47,7 @@ _MAX_LISTED_TOPICS: Final = 3
 
 
 @dataclass
-class Choice:
+class SendBackSelection:
     """The dead letters that a plan selected, with the statistics that the plan reports.
 
     Exactly these records are sent, regardless of what arrives in the topic later.
@@ -59,7 +59,7 @@ class Choice:
     """The log start offset of each partition of the dead-letter topic."""
     masks: Masks
     letters: set[LetterId] = field(default_factory=set)
-    causes: Counter[Cause] = field(default_factory=Counter)
+    causes: Counter[FailureCause] = field(default_factory=Counter)
     by_target: Counter[str] = field(default_factory=Counter)
     targets: dict[str, TargetTopic | None] = field(default_factory=dict)
     """Every target topic that was looked up, mapped to None if it does not exist."""
@@ -75,7 +75,7 @@ class Choice:
     sent_before: int = 0
     met: set[str] = field(default_factory=set)
     """The IDs of the requested causes that were found in the topic."""
-    broken_off: tuple[int, Ending] | None = None
+    broken_off: tuple[int, BatchOutcome] | None = None
     """The size and state of an earlier run's last batch, if its outcome is unknown."""
     in_transactions: bool = True
     history: Mapping[str | None, Set[LetterId]] = field(default_factory=dict)
@@ -97,13 +97,13 @@ class Choice:
     payloads_from: Counter[str] = field(default_factory=Counter)
     """The number of incomplete dead letters whose key and value are copied from the original, by source topic."""
     comparison: Comparison = field(default_factory=Comparison)
-    growth: dict[str, EarlierCount | None] = field(default_factory=dict)
+    growth: dict[str, PartitionGrowthDetector | None] = field(default_factory=dict)
     misplaced: Counter[str] = field(default_factory=Counter)
     """The number of records whose key maps to a different partition than they came from, by target topic."""
     guessed: Counter[str] = field(default_factory=Counter)
     """The number of records whose partition is chosen by a guessed partitioner, by target topic."""
 
-    def unsent(self, sent: Sent) -> set[LetterId]:
+    def unsent(self, sent: JournalState) -> set[LetterId]:
         """Return the planned letters that no other run has sent since the plan was made."""
         again = {
             letter
@@ -121,11 +121,11 @@ class Choice:
 
 
 @dataclass
-class Tally:
+class SendBackProgress:
     """The progress of a send-back run, updated while records are sent."""
 
     sent: int = 0
-    came_back: list[Cause] = field(default_factory=list)
+    came_back: list[FailureCause] = field(default_factory=list)
     """The causes whose trial record failed again. Their other dead letters are not sent."""
     stop: Event = field(default_factory=Event)
     """An event that any thread can set to stop the run after the current batch."""
@@ -139,17 +139,17 @@ class SendBack(Change):
     causes: tuple[str, ...] = ()
     """The IDs of the causes to send back. If empty, all causes are included."""
     first: int | None = None
-    rate: int = RATE
+    rate: int = DEFAULT_SEND_RATE
     to: str | None = None
     """The target topic, or None to send each record to its source topic."""
-    wait_s: int = WAIT_S
+    wait_s: int = DEFAULT_TRIAL_WAIT_S
     """How long to wait for the first record of a cause to fail again before sending the rest."""
     keeps_timestamp: bool = False
     without_transactions: bool = False
     only: tuple[int, int] | None = None
     """The partition and offset of a single dead letter to send."""
-    choice: Choice | None = field(default=None, compare=False)
-    tally: Tally = field(default_factory=Tally, compare=False)
+    choice: SendBackSelection | None = field(default=None, compare=False)
+    tally: SendBackProgress = field(default_factory=SendBackProgress, compare=False)
     resends: bool = False
     """Whether to include records that were already sent to another topic, or with `only`, even to the same topic."""
     partitioner: str | None = None
@@ -161,10 +161,10 @@ class SendBack(Change):
         return f"ktui-send-back-{self.topic}"
 
 
-class Outgoing(NamedTuple):
+class OutgoingRecord(NamedTuple):
     """A dead letter that is ready to be produced, with its target topic and partition."""
 
-    letter: Letter
+    letter: DeadLetter
     topic: str
     partition: int
     record: NewRecord
@@ -172,13 +172,17 @@ class Outgoing(NamedTuple):
     lacks_headers: bool
 
 
-async def choose(
-    admin: AdminClient, change: SendBack, choice: Choice, records: AsyncIterable[Record], sent: Set[LetterId]
+async def select_dead_letters(
+    admin: AdminClient,
+    change: SendBack,
+    choice: SendBackSelection,
+    records: AsyncIterable[Record],
+    sent: Set[LetterId],
 ) -> None:
     """Scan the records and add the matching dead letters that can be sent to `choice`. Raises AdapterError."""
-    originals = Originals(admin)
+    originals = OriginalFetcher(admin)
     async for record in records:
-        letter = letter_of(record)
+        letter = parse_dead_letter(record)
         ids = {letter.cause.id, letter.cause.outer_id}
         if change.causes and ids.isdisjoint(change.causes):
             continue
@@ -188,7 +192,7 @@ async def choose(
             continue
         if name is not None and name not in choice.targets:
             await _add_target(admin, change, choice, name)
-        prepared = await outgoing(change, choice, letter, originals)
+        prepared = await prepare_outgoing(change, choice, letter, originals)
         if isinstance(prepared, str):
             choice.left[prepared] += 1
             continue
@@ -196,18 +200,20 @@ async def choose(
         _count_partition_changes(choice, prepared)
         if not letter.is_partial:
             await choice.comparison.add(prepared.letter, originals)
-        if len(choice.letters) >= min(change.first or MOST_LETTERS, MOST_LETTERS):
+        if len(choice.letters) >= min(change.first or MAX_COUNTED_LETTERS, MAX_COUNTED_LETTERS):
             break
     _detect_added_partitions(choice)
 
 
-def _previous_target(choice: Choice, letter: LetterId, target: str | None) -> str | None:
+def _previous_target(choice: SendBackSelection, letter: LetterId, target: str | None) -> str | None:
     """Return where a letter was sent before, preferring this target; None if it was not recorded."""
     topics = [topic for topic, letters in choice.history.items() if topic and letter in letters]
     return target if target in topics else next(reversed(topics), None)
 
 
-def _skip_if_already_sent(change: SendBack, choice: Choice, letter: LetterId, target: str | None) -> bool:
+def _skip_if_already_sent(
+    change: SendBack, choice: SendBackSelection, letter: LetterId, target: str | None
+) -> bool:
     """Return whether a letter that was sent before is skipped, and count it if so."""
     previous = _previous_target(choice, letter, target)
     # Skipping what this target already has makes an interrupted --resend safe to repeat.
@@ -219,7 +225,7 @@ def _skip_if_already_sent(change: SendBack, choice: Choice, letter: LetterId, ta
     return True
 
 
-async def _add_target(admin: AdminClient, change: SendBack, choice: Choice, name: str) -> None:
+async def _add_target(admin: AdminClient, change: SendBack, choice: SendBackSelection, name: str) -> None:
     """Look up a target topic and store it in the selection, as None if it is missing or cannot be described."""
     try:
         topic = await admin.topic(name)
@@ -229,12 +235,12 @@ async def _add_target(admin: AdminClient, change: SendBack, choice: Choice, name
     if topic is None:
         choice.targets[name] = None
         return
-    target = await target_of(admin, topic)
+    target = await inspect_target(admin, topic)
     choice.targets[name] = target = replace(target, partitioner=change.partitioner or target.partitioner)
     choice.growth[name] = target.growth()
 
 
-def _add_to_selection(choice: Choice, prepared: Outgoing, *, was_sent: bool) -> None:
+def _add_to_selection(choice: SendBackSelection, prepared: OutgoingRecord, *, was_sent: bool) -> None:
     """Add a record to the selection and update its counters."""
     letter = prepared.letter
     choice.letters.add(letter.id)
@@ -251,7 +257,7 @@ def _add_to_selection(choice: Choice, prepared: Outgoing, *, was_sent: bool) -> 
         choice.resent_after[previous] += 1
 
 
-def _count_partition_changes(choice: Choice, prepared: Outgoing) -> None:
+def _count_partition_changes(choice: SendBackSelection, prepared: OutgoingRecord) -> None:
     """Update the selection's counts of records whose partition is guessed, has moved or does not match their key."""
     target, growth = choice.targets[prepared.topic], choice.growth.get(prepared.topic)
     assert target is not None
@@ -263,7 +269,7 @@ def _count_partition_changes(choice: Choice, prepared: Outgoing) -> None:
         choice.misplaced[prepared.topic] += growth.observe(came_from, key)
 
 
-def _detect_added_partitions(choice: Choice) -> None:
+def _detect_added_partitions(choice: SendBackSelection) -> None:
     """Mark the target topics that have gained partitions, so that their records are repartitioned by key.
 
     This only happens if a single earlier partition count explains all of a target's records.
@@ -279,7 +285,9 @@ def _detect_added_partitions(choice: Choice) -> None:
             choice.moved[name] += choice.misplaced.pop(name)
 
 
-async def outgoing(change: SendBack, choice: Choice, letter: Letter, originals: Originals) -> Outgoing | str:
+async def prepare_outgoing(
+    change: SendBack, choice: SendBackSelection, letter: DeadLetter, originals: OriginalFetcher
+) -> OutgoingRecord | str:
     """Return the record to produce for a dead letter, or the reason why it cannot be sent. Raises AdapterError."""
     target = _resolve_target(change, choice, letter)
     if isinstance(target, str):
@@ -294,11 +302,11 @@ async def outgoing(change: SendBack, choice: Choice, letter: Letter, originals: 
             f"{_truncate_topic_name(masked)} has a mask that {name} lacks. Add the same mask to {name} first"
         )
     returns = max(times_sent_back(source.headers), times_sent_back(letter.record.headers))
-    if returns >= MOST_RETURNS:
+    if returns >= MAX_SEND_BACKS:
         return CAME_BACK_TWICE
     if source.key is None and target.is_compacted:
         return f"{name} is compacted and rejects records without a key"
-    headers = (*own_headers(source.headers), (SENT_BACK, b"%d" % (returns + 1)))
+    headers = (*application_headers(source.headers), (SENT_BACK_HEADER, b"%d" % (returns + 1)))
     timestamp = source.timestamp if change.keeps_timestamp and source.timestamp >= 0 else None
     record = NewRecord(source.value, source.key, headers, timestamp_ms=timestamp)
     size = batch_size(record)
@@ -308,15 +316,15 @@ async def outgoing(change: SendBack, choice: Choice, letter: Letter, originals: 
     if partition is None:
         return f"no known partitioner matches the keys in {name}. Choose one with --partitioner"
     lacks_headers = source.topic == letter.record.topic and not letter.keeps_headers and len(headers) == 1
-    return Outgoing(letter, name, partition, record, size, lacks_headers)
+    return OutgoingRecord(letter, name, partition, record, size, lacks_headers)
 
 
-def _source_partition(letter: Letter, target: str) -> int | None:
+def _source_partition(letter: DeadLetter, target: str) -> int | None:
     """Return the partition of `target` that the dead letter came from, or None if it came from another topic."""
     return letter.origin.partition if letter.origin is not None and letter.origin.topic == target else None
 
 
-def _resolve_target(change: SendBack, choice: Choice, letter: Letter) -> TargetTopic | str:
+def _resolve_target(change: SendBack, choice: SendBackSelection, letter: DeadLetter) -> TargetTopic | str:
     """Return the topic that the letter goes to, or why it cannot go there."""
     name = change.to or letter.cause.topic
     if name is None:
@@ -357,13 +365,13 @@ async def _rejection_reason(target: TargetTopic, record: NewRecord, size: int) -
 
 
 async def _find_lost_mask(
-    masks: Masks, letter: Letter, source: Record, target: str, originals: Originals
+    masks: Masks, letter: DeadLetter, source: Record, target: str, originals: OriginalFetcher
 ) -> str | None:
     """Return a topic whose masked fields would become readable if the record were sent to the target, or None."""
     if not masks.rules:
         return None
     # A copied original may itself be a dead letter, and it is sent without the headers that mask it.
-    topics = [*letter.source_topics, *letter_of(source).source_topics]
+    topics = [*letter.source_topics, *parse_dead_letter(source).source_topics]
     # The dead-letter topic's own masks do not matter for a record that returns to where it already was.
     returns = target == letter.cause.topic
     if returns and letter.may_inherit_origin:
@@ -381,7 +389,7 @@ async def _find_lost_mask(
     return None
 
 
-async def _source_record(change: SendBack, letter: Letter, originals: Originals) -> Record | str:
+async def _source_record(change: SendBack, letter: DeadLetter, originals: OriginalFetcher) -> Record | str:
     """Return the record to send, or the reason why there is none.
 
     The record has the original's timestamp if that is wanted and known. The original replaces the dead letter
@@ -405,14 +413,14 @@ async def _source_record(change: SendBack, letter: Letter, originals: Originals)
     return record._replace(timestamp=original.timestamp) if is_same and needs_timestamp else record
 
 
-def _is_original(letter: Letter, original: Record) -> bool:
+def _is_original(letter: DeadLetter, original: Record) -> bool:
     """Return whether the dead letter's bytes confirm that `original` is the record that it came from."""
     if letter.is_partial:
         return letter.record.value is not None and letter.record.value == original.value
     return has_same_bytes(letter, original)
 
 
-def _unverified_origin_reason(letter: Letter) -> str:
+def _unverified_origin_reason(letter: DeadLetter) -> str:
     """Return the reason for skipping a dead letter whose source topic cannot be verified."""
     topics = [_truncate_topic_name(topic) for topic in letter.source_topics]
     names = ", ".join(topics[:_MAX_LISTED_TOPICS]) + (", …" if len(topics) > _MAX_LISTED_TOPICS else "")

@@ -9,8 +9,8 @@ from typing import Final
 
 from ktui.adapters.changes.extras import best_effort
 from ktui.adapters.dead_letters.differences import differing_parts
-from ktui.adapters.dead_letters.letter import Letter
-from ktui.adapters.dead_letters.originals import Originals
+from ktui.adapters.dead_letters.letter import DeadLetter
+from ktui.adapters.dead_letters.originals import OriginalFetcher
 from ktui.adapters.records.record import Record
 
 BUDGET_S: Final = 10.0
@@ -35,7 +35,7 @@ class Comparison:
     """The number of dead letters that were not compared because the time budget ran out."""
     spent_s: float = 0.0
 
-    async def add(self, letter: Letter, originals: Originals) -> None:
+    async def add(self, letter: DeadLetter, originals: OriginalFetcher) -> None:
         """Compare a dead letter with its original and update the counts, if its headers locate an original."""
         if letter.origin is None or None in letter.origin:
             return

@@ -6,13 +6,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
-from ktui.adapters.changes.dead_letters.choice import Outgoing
+from ktui.adapters.changes.dead_letters.choice import OutgoingRecord
 from ktui.adapters.client.batches.builder import BatchBuilder
 from ktui.adapters.client.producer import Producer, ProducerBatch
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.errors import AdapterError, RequestError
-from ktui.adapters.dead_letters.journal import Written
+from ktui.adapters.dead_letters.journal import ProducedRecordLocation
 
 _CAUSED_BY_A_RECORD: Final = frozenset({
     ErrorCode.INVALID_RECORD, ErrorCode.INVALID_TIMESTAMP, ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE,
@@ -24,25 +24,25 @@ _UNKNOWN_OFFSET: Final = -1
 class Delivery:
     """The outcome of writing one batch: which records were stored, rejected or left unacknowledged."""
 
-    stored: list[Outgoing] = field(default_factory=list)
-    written: Written | None = None
+    stored: list[OutgoingRecord] = field(default_factory=list)
+    written: ProducedRecordLocation | None = None
     """The position of the first stored record."""
-    rejected: list[tuple[Outgoing, RequestError]] = field(default_factory=list)
+    rejected: list[tuple[OutgoingRecord, RequestError]] = field(default_factory=list)
     """The records that their topic does not accept. Sending them again would fail in the same way."""
-    uncertain: list[Outgoing] = field(default_factory=list)
+    uncertain: list[OutgoingRecord] = field(default_factory=list)
     """The records that were sent but not acknowledged."""
-    failure: tuple[Outgoing, AdapterError] | None = None
+    failure: tuple[OutgoingRecord, AdapterError] | None = None
     """The first record that failed for a reason unrelated to its content, and the error."""
 
 
 async def deliver(
-    producer: Producer, letters: Sequence[Outgoing], targets: Mapping[str, tuple[TopicDescription, int]]
+    producer: Producer, letters: Sequence[OutgoingRecord], targets: Mapping[str, tuple[TopicDescription, int]]
 ) -> Delivery:
     """Write the records in order, and skip those that are rejected. `targets` has each topic and its size limit.
 
     Raises AdapterError only if the producer or its transaction could not be started.
     """
-    queues: dict[TopicPartition, list[list[Outgoing]]] = {}
+    queues: dict[TopicPartition, list[list[OutgoingRecord]]] = {}
     for item in letters:
         queues.setdefault((item.topic, item.partition), [[]])[0].append(item)
     delivery, producer_id = Delivery(), await producer.start()
@@ -56,7 +56,7 @@ async def deliver(
     return delivery
 
 
-def _build_batch(group: Sequence[Outgoing], topic: TopicDescription, max_bytes: int) -> ProducerBatch:
+def _build_batch(group: Sequence[OutgoingRecord], topic: TopicDescription, max_bytes: int) -> ProducerBatch:
     """Build a producer batch from records that all go to the same partition."""
     records = BatchBuilder()
     for item in group:
@@ -65,13 +65,15 @@ def _build_batch(group: Sequence[Outgoing], topic: TopicDescription, max_bytes: 
 
 
 def _record_batch_result(
-    delivery: Delivery, group: list[Outgoing], batch: ProducerBatch, producer_id: int
-) -> list[list[Outgoing]]:
+    delivery: Delivery, group: list[OutgoingRecord], batch: ProducerBatch, producer_id: int
+) -> list[list[OutgoingRecord]]:
     """Add a batch's result to the delivery, and return the groups of its records that are still to be sent."""
     error = batch.error
     if error is None:
         offset = _UNKNOWN_OFFSET if batch.base_offset is None else batch.base_offset
-        delivery.written = delivery.written or Written(*batch.topic_partition, offset, producer_id)
+        delivery.written = delivery.written or ProducedRecordLocation(
+            *batch.topic_partition, offset, producer_id
+        )
         delivery.stored += group
         return []
     if batch.may_be_stored or not isinstance(error, RequestError) or error.code not in _CAUSED_BY_A_RECORD:

@@ -12,31 +12,48 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.dead_letters.choice import Choice, Outgoing, SendBack, outgoing
+from ktui.adapters.changes.dead_letters.choice import (
+    OutgoingRecord,
+    SendBack,
+    SendBackSelection,
+    prepare_outgoing,
+)
 from ktui.adapters.changes.dead_letters.delivery import Delivery, deliver
 from ktui.adapters.changes.dead_letters.trial import TrialWatch
-from ktui.adapters.changes.extras import WITHIN_S, best_effort
+from ktui.adapters.changes.extras import BEST_EFFORT_TIMEOUT_S, best_effort
 from ktui.adapters.changes.operation import ApplyContext
-from ktui.adapters.changes.topic_checks import counted, topic_there
+from ktui.adapters.changes.topic_checks import format_count, require_topic
 from ktui.adapters.client.producer import Producer
-from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.common.errors import (
     AdapterError,
     ConfigError,
     NoResponseError,
     RequestError,
-    UnknownOutcome,
+    UnknownOutcomeError,
 )
-from ktui.adapters.dead_letters.journal import Batch, Ending, Journal, Written, ending_of
-from ktui.adapters.dead_letters.letter import SENT_BACK, Cause, Letter, LetterId, letter_of
-from ktui.adapters.dead_letters.originals import Originals
+from ktui.adapters.dead_letters.journal import (
+    BatchOutcome,
+    Journal,
+    JournalBatch,
+    ProducedRecordLocation,
+    check_batch_outcome,
+)
+from ktui.adapters.dead_letters.letter import (
+    SENT_BACK_HEADER,
+    DeadLetter,
+    FailureCause,
+    LetterId,
+    parse_dead_letter,
+)
+from ktui.adapters.dead_letters.originals import OriginalFetcher
 from ktui.adapters.dead_letters.topic_log import TopicLog
 from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
 
 _MAX_BATCH_RECORDS: Final = 500
 _BATCHES_PER_SECOND: Final = 4
 _MAX_LISTED_RECORDS: Final = 5
-GOES_ON: Final = "Run the same command again to send the rest."
+RESUME_HINT: Final = "Run the same command again to send the rest."
 _NO_COORDINATOR_HINT: Final = (
     "Try again when all brokers are up, or use --no-transactions. Without transactions, an interrupted run "
     "may send records twice."
@@ -48,13 +65,15 @@ def batch_length(rate: int) -> int:
     return max(1, min(_MAX_BATCH_RECORDS, rate // _BATCHES_PER_SECOND))
 
 
-class Sending:
+class DeadLetterSender:
     """A sender that performs one send-back run.
 
     It records its progress in the change's `tally`, which remains valid after an error.
     """
 
-    def __init__(self, context: ApplyContext, change: SendBack, choice: Choice, journal: Journal) -> None:
+    def __init__(
+        self, context: ApplyContext, change: SendBack, choice: SendBackSelection, journal: Journal
+    ) -> None:
         self._context, self._change, self._choice, self._journal = context, change, choice, journal
         self._tally = change.tally
         self._targets = {
@@ -69,9 +88,9 @@ class Sending:
         )
         self._max_batch_bytes = min(JAVA_LIMIT, *(limit for _, limit in self._targets.values()))
         self._rejected: dict[str, tuple[RequestError, list[LetterId]]] = {}
-        self._buffer: list[Outgoing] = []
+        self._buffer: list[OutgoingRecord] = []
         self._buffered_bytes = 0
-        self._tried_causes: set[Cause] = set()
+        self._tried_causes: set[FailureCause] = set()
         self._next_send_at = 0.0
         self.due = len(choice.letters)
         """The number of planned dead letters that no other run has sent."""
@@ -82,7 +101,7 @@ class Sending:
     async def run(self) -> None:
         """Send all the planned dead letters that have not been sent yet.
 
-        Raises UnknownOutcome if a batch may or may not have been stored, and another AdapterError for other
+        Raises UnknownOutcomeError if a batch may or may not have been stored, and another AdapterError for other
         failures.
         """
         admin = self._context.admin
@@ -91,14 +110,14 @@ class Sending:
         await self._resolve_interrupted_batch()
         letters = self._choice.unsent(self._journal.sent)
         self.due = len(letters)
-        log = TopicLog(admin, await topic_there(admin, self._change.topic, self._choice.topic_id))
-        originals = Originals(admin)
+        log = TopicLog(admin, await require_topic(admin, self._change.topic, self._choice.topic_id))
+        originals = OriginalFetcher(admin)
         async for record in log.records(_offset_ranges(letters)):
             if self._tally.stop.is_set():
                 return
-            letter = letter_of(record)
+            letter = parse_dead_letter(record)
             if letter.id in letters and letter.cause not in self._tally.came_back:
-                prepared = await outgoing(self._change, self._choice, letter, originals)
+                prepared = await prepare_outgoing(self._change, self._choice, letter, originals)
                 if isinstance(prepared, str):
                     self.left[prepared] += 1
                 else:
@@ -115,20 +134,20 @@ class Sending:
         except RequestError as error:
             if error.code != ErrorCode.COORDINATOR_NOT_AVAILABLE:
                 raise
-            raise refusal(error.code, f"{str(error).rstrip('.')}. {_NO_COORDINATOR_HINT}") from None
+            raise error_for_code(error.code, f"{str(error).rstrip('.')}. {_NO_COORDINATOR_HINT}") from None
 
     def _report_unsent(self) -> None:
         """Add a note for each reason why records were not sent. Raises RequestError if brokers rejected them all."""
         for reason, count in self.left.items():
             if reason in self._rejected:
                 letters = self._rejected[reason][1]
-                records = f"{counted(count, 'dead letter')} from {self._change.topic} ({_format_positions(letters)})"
+                records = f"{format_count(count, 'dead letter')} from {self._change.topic} ({_format_positions(letters)})"
                 self.notes.append(f"The broker rejected {records}: {reason}.")
             else:
-                self.notes.append(f"{counted(count, 'dead letter')} could not be sent: {reason}.")
+                self.notes.append(f"{format_count(count, 'dead letter')} could not be sent: {reason}.")
         if self._rejected and not self._tally.sent:
             error, _ = next(iter(self._rejected.values()))
-            raise refusal(error.code, " ".join(("Nothing was sent back.", *self.notes)))
+            raise error_for_code(error.code, " ".join(("Nothing was sent back.", *self.notes)))
 
     async def _resolve_interrupted_batch(self) -> None:
         """Find out whether an interrupted run's last batch was committed, and record the result in the journal.
@@ -140,20 +159,20 @@ class Sending:
         if last is None:
             return
         ending = await self._wait_for_transaction_end(last)
-        was_warned = self._choice.broken_off == (len(last.letters), Ending.UNTOLD)
-        if ending is Ending.OPEN or (ending is Ending.UNTOLD and not was_warned):
-            batch = f"the previous run's last batch ({counted(len(last.letters), 'record')})"
+        was_warned = self._choice.broken_off == (len(last.letters), BatchOutcome.UNTOLD)
+        if ending is BatchOutcome.OPEN or (ending is BatchOutcome.UNTOLD and not was_warned):
+            batch = f"the previous run's last batch ({format_count(len(last.letters), 'record')})"
             raise NoResponseError(
                 f"Cannot determine whether {batch} was committed: {ending.value}. Try again."
             )
-        await self._write_journal(partial(self._journal.end, is_stored=ending is Ending.COMMITTED))
+        await self._write_journal(partial(self._journal.end, is_stored=ending is BatchOutcome.COMMITTED))
 
-    async def _wait_for_transaction_end(self, batch: Batch) -> Ending:
+    async def _wait_for_transaction_end(self, batch: JournalBatch) -> BatchOutcome:
         """Poll until a batch's transaction is no longer open or the wait times out, and return its state."""
-        poll = partial(ending_of, self._context.admin, batch)
-        return await self._context.patience.poll_until(poll, lambda ending: ending is not Ending.OPEN)
+        poll = partial(check_batch_outcome, self._context.admin, batch)
+        return await self._context.patience.poll_until(poll, lambda ending: ending is not BatchOutcome.OPEN)
 
-    async def _enqueue(self, prepared: Outgoing) -> None:
+    async def _enqueue(self, prepared: OutgoingRecord) -> None:
         """Add a record to the batch and flush when it is full, or send the record alone as its cause's trial."""
         cause = prepared.letter.cause
         is_worth_trying = self._choice.causes[cause] > 1 or self.due == 1
@@ -169,7 +188,7 @@ class Sending:
         if len(self._buffer) >= batch_length(self._change.rate):
             await self._flush()
 
-    async def _send_trial(self, prepared: Outgoing) -> None:
+    async def _send_trial(self, prepared: OutgoingRecord) -> None:
         """Send one record, then watch the dead-letter topic for a while to see if it fails again."""
         watch = await TrialWatch.start(self._context, self._change.topic, self._choice.topic_id)
         self._buffer.append(prepared)
@@ -190,7 +209,7 @@ class Sending:
         elif self.due == 1 and not self._tally.stop.is_set():
             self.notes.append(f"The record did not fail again within {wait_s}s.")
 
-    async def _flush(self) -> Written | None:
+    async def _flush(self) -> ProducedRecordLocation | None:
         """Send the buffered records as soon as the rate allows. Return the first one's position, or None if
         none was stored.
         """
@@ -205,12 +224,12 @@ class Sending:
             written = await asyncio.shield(storing)
         except asyncio.CancelledError:
             # An open transaction would block the target's consumers.
-            await best_effort(storing, within_s=WITHIN_S)
+            await best_effort(storing, within_s=BEST_EFFORT_TIMEOUT_S)
             raise
         self._context.report_waiting(f"Sent back {self._tally.sent:,} of {self.due:,}.")
         return written
 
-    async def _write_batch(self, batch: Sequence[Outgoing]) -> Written | None:
+    async def _write_batch(self, batch: Sequence[OutgoingRecord]) -> ProducedRecordLocation | None:
         """Write a batch, count its rejected records and return the position of the first stored record."""
         is_plain = self._producer.transactional_id is None
         delivery = await (self._write_without_transaction if is_plain else self._write_in_transaction)(batch)
@@ -219,7 +238,7 @@ class Sending:
             self._rejected.setdefault(str(error), (error, []))[1].append(item.letter.id)
         return delivery.written
 
-    async def _write_without_transaction(self, batch: Sequence[Outgoing]) -> Delivery:
+    async def _write_without_transaction(self, batch: Sequence[OutgoingRecord]) -> Delivery:
         """Write a batch without a transaction and record it in the journal."""
         await self._write_journal(partial(self._journal.begin, _journal_batch(batch)))
         delivery = await deliver(self._producer, batch, self._targets)
@@ -235,7 +254,7 @@ class Sending:
         advice = "Run the same command again to resend that batch and the rest."
         raise _unknown_outcome_error(delivery.failure[1], delivery.uncertain, advice)
 
-    async def _write_in_transaction(self, batch: Sequence[Outgoing]) -> Delivery:
+    async def _write_in_transaction(self, batch: Sequence[OutgoingRecord]) -> Delivery:
         """Write and commit a batch as one transaction, with journal entries before and after the commit."""
         try:
             delivery = await deliver(self._producer, batch, self._targets)
@@ -254,9 +273,9 @@ class Sending:
         except AdapterError as error:
             within_s = self._context.patience.wait_s + self._context.timeout_s
             ending = await best_effort(self._wait_for_transaction_end(entry), within_s=within_s)
-            if ending is Ending.ABORTED:
+            if ending is BatchOutcome.ABORTED:
                 raise
-            if ending is not Ending.COMMITTED:
+            if ending is not BatchOutcome.COMMITTED:
                 advice = "Run the same command again to check that batch and continue."
                 raise _unknown_outcome_error(error, delivery.stored, advice) from None
         self._tally.sent += len(delivery.stored)
@@ -271,18 +290,22 @@ class Sending:
             raise ConfigError(f"Cannot write the journal {self._choice.journal}: {error.strerror}.") from None
 
 
-def _journal_batch(batch: Sequence[Outgoing], written: Written | None = None) -> Batch:
+def _journal_batch(
+    batch: Sequence[OutgoingRecord], written: ProducedRecordLocation | None = None
+) -> JournalBatch:
     """Return the journal entry for a batch of records."""
-    return Batch(tuple(item.letter.id for item in batch), written, tuple(item.topic for item in batch))
+    return JournalBatch(tuple(item.letter.id for item in batch), written, tuple(item.topic for item in batch))
 
 
-def _unknown_outcome_error(error: AdapterError, batch: Sequence[Outgoing], advice: str) -> UnknownOutcome:
+def _unknown_outcome_error(
+    error: AdapterError, batch: Sequence[OutgoingRecord], advice: str
+) -> UnknownOutcomeError:
     """Return the error for a batch that may or may not have been stored."""
-    last = f"the last batch ({counted(len(batch), 'record')})"
-    return UnknownOutcome(f"{str(error).rstrip('.')}. It is unknown whether {last} was stored. {advice}")
+    last = f"the last batch ({format_count(len(batch), 'record')})"
+    return UnknownOutcomeError(f"{str(error).rstrip('.')}. It is unknown whether {last} was stored. {advice}")
 
 
-def _error_with_position(failed: Outgoing, error: AdapterError) -> AdapterError:
+def _error_with_position(failed: OutgoingRecord, error: AdapterError) -> AdapterError:
     """Return the error, with the record's position if a broker rejected it."""
     if not isinstance(error, RequestError):
         return error
@@ -308,7 +331,7 @@ def _offset_ranges(letters: Collection[LetterId]) -> Mapping[int, range]:
     return spans
 
 
-def _is_trial_record(letter: Letter, prepared: Outgoing, written: Written) -> bool:
+def _is_trial_record(letter: DeadLetter, prepared: OutgoingRecord, written: ProducedRecordLocation) -> bool:
     """Return whether a new dead letter is the trial record that failed again.
 
     It is matched by the origin in its headers, or by key and value if the headers give no offset.
@@ -316,5 +339,5 @@ def _is_trial_record(letter: Letter, prepared: Outgoing, written: Written) -> bo
     if letter.origin is not None and letter.origin.offset is not None:
         return letter.origin == written[:3]
     record = letter.record
-    has_count = any(name == SENT_BACK for name, _ in record.headers)
+    has_count = any(name == SENT_BACK_HEADER for name, _ in record.headers)
     return has_count and (record.key, record.value) == (prepared.record.key, prepared.record.value)

@@ -17,8 +17,12 @@ from ktui.adapters.client.requests.topic_configs import describe_topic_configs_a
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.dead_letters.letter import times_sent_back
 from ktui.adapters.dead_letters.topic_log import TopicLog
-from ktui.adapters.records.partitioning.learner import EarlierCount, Fit, Learner
-from ktui.adapters.records.partitioning.partitioners import partition_of
+from ktui.adapters.records.partitioning.learner import (
+    PartitionerFit,
+    PartitionerLearner,
+    PartitionGrowthDetector,
+)
+from ktui.adapters.records.partitioning.partitioners import partition_for_key
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.writing.timestamp_limits import TimestampLimits
 from ktui.frozen import frozen
@@ -63,7 +67,7 @@ class TargetTopic:
         guess = fit and (best_fit(_partitions_by_key(newest) | samples, count) or fit)
         return replace(self, guess=guess and guess.partitioner, samples=samples)
 
-    def growth(self) -> EarlierCount | None:
+    def growth(self) -> PartitionGrowthDetector | None:
         """Return a search for the topic's earlier partition count, seeded with the samples.
 
         Returns None if no partitioner is known or guessed.
@@ -71,7 +75,7 @@ class TargetTopic:
         name = self.partitioner or self.guess
         if name is None:
             return None
-        growth = EarlierCount(name, len(self.topic.partitions))
+        growth = PartitionGrowthDetector(name, len(self.topic.partitions))
         for key, partition in self.samples.items():
             growth.observe(partition, key)
         return growth
@@ -91,7 +95,7 @@ class TargetTopic:
             return turn % count
         if self.partitioner is None and self.grown_from is None and key in self.samples:
             return self.samples[key]
-        return None if name is None else partition_of(name, key, count)
+        return None if name is None else partition_for_key(name, key, count)
 
     def is_guess(self, key: bytes | None, came_from: int | None) -> bool:
         """Return whether `partition_for` relies on a partitioner that is not established."""
@@ -103,10 +107,10 @@ class TargetTopic:
         name = self.partitioner or self.guess
         if not key or name is None or self.grown_from is None:
             return False
-        return partition_of(name, key, self.grown_from) == came_from
+        return partition_for_key(name, key, self.grown_from) == came_from
 
 
-async def target_of(admin: AdminClient, topic: TopicDescription) -> TargetTopic:
+async def inspect_target(admin: AdminClient, topic: TopicDescription) -> TargetTopic:
     """Build a `TargetTopic` from the configs, permissions and newest records that can be read in a short time."""
     describe_configs = partial(describe_topic_configs_all, name=topic.name)
     settings, newest, permissions = await asyncio.gather(
@@ -152,9 +156,9 @@ def _partitions_by_key(newest: Iterable[Record]) -> dict[bytes, int]:
     return partitions
 
 
-def best_fit(samples: Mapping[bytes, int], count: int) -> Fit | None:
+def best_fit(samples: Mapping[bytes, int], count: int) -> PartitionerFit | None:
     """Return the partitioner that best explains these keys and their partitions, or None if none does."""
-    learner = Learner(count)
+    learner = PartitionerLearner(count)
     for key, partition in samples.items():
         learner.observe(partition, key)
     return learner.best_fit()

@@ -8,13 +8,13 @@ from collections.abc import Callable
 from threading import Event
 from typing import Final
 
-from ktui.adapters.changes.extras import WITHIN_S
+from ktui.adapters.changes.extras import BEST_EFFORT_TIMEOUT_S
 from ktui.adapters.changes.operation import ApplyContext
-from ktui.adapters.changes.topic_checks import topic_there
+from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.common.errors import AdapterError, NoResponseError
-from ktui.adapters.dead_letters.letter import Letter, letter_of
+from ktui.adapters.dead_letters.letter import DeadLetter, parse_dead_letter
 from ktui.adapters.dead_letters.topic_log import TopicLog
-from ktui.adapters.records.reading.partition_cursor import named
+from ktui.adapters.records.reading.partition_cursor import format_partitions
 
 _POLL_INTERVAL_S: Final = 0.25
 
@@ -38,10 +38,12 @@ class TrialWatch:
     @classmethod
     async def start(cls, context: ApplyContext, topic: str, topic_id: bytes | None) -> TrialWatch:
         """Create a watcher that starts at the topic's current end offsets. Raises AdapterError."""
-        log = TopicLog(context.admin, await topic_there(context.admin, topic, topic_id))
+        log = TopicLog(context.admin, await require_topic(context.admin, topic, topic_id))
         return cls(context, log, {partition: span.stop for partition, span in (await log.spans()).items()})
 
-    async def wait_for_return(self, is_return: Callable[[Letter], bool], wait_s: float, stop: Event) -> bool:
+    async def wait_for_return(
+        self, is_return: Callable[[DeadLetter], bool], wait_s: float, stop: Event
+    ) -> bool:
         """Return whether the trial record reappears within `wait_s`. Raises NoResponseError if that is unknown."""
         deadline = time.monotonic() + wait_s
         due: dict[int, int] | None = (
@@ -65,7 +67,9 @@ class TrialWatch:
             if all(self._positions.get(partition, end) >= end for partition, end in due.items()):
                 self._check_nothing_was_missed()
                 return False
-            if overdue_s >= min(WITHIN_S, self._context.timeout_s):  # A healthy transaction has ended by now.
+            if overdue_s >= min(
+                BEST_EFFORT_TIMEOUT_S, self._context.timeout_s
+            ):  # A healthy transaction has ended by now.
                 raise _inconclusive_trial_error(
                     f"an open transaction holds back the newest records of {self._log.name}."
                 )
@@ -76,13 +80,13 @@ class TrialWatch:
         if self._unwatched:
             partitions = sorted(self._unwatched)
             raise _inconclusive_trial_error(
-                f"{named(partitions).lower()} of {self._log.name} could not be read when the trial started: "
+                f"{format_partitions(partitions).lower()} of {self._log.name} could not be read when the trial started: "
                 f"{self._unwatched[partitions[0]]}"
             )
         if self._log.damage:
             raise _inconclusive_trial_error(" ".join(self._log.error_messages()))
 
-    async def _poll(self, is_return: Callable[[Letter], bool]) -> bool:
+    async def _poll(self, is_return: Callable[[DeadLetter], bool]) -> bool:
         """Read the new records, and return whether the trial record is among them."""
         log, positions = self._log, self._positions
         log.faults.clear()
@@ -92,7 +96,7 @@ class TrialWatch:
             if index in positions
         }
         async for record in log.records(spans):
-            if is_return(letter_of(record)):
+            if is_return(parse_dead_letter(record)):
                 return True
         if log.faults.keys() & positions.keys():
             raise NoResponseError(" ".join(log.error_messages()))

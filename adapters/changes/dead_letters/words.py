@@ -6,15 +6,15 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import ceil
 from typing import Final
 
-from ktui.adapters.changes.dead_letters.choice import Choice, SendBack
+from ktui.adapters.changes.dead_letters.choice import SendBack, SendBackSelection
 from ktui.adapters.changes.dead_letters.comparison import BUDGET_S, Comparison
 from ktui.adapters.changes.dead_letters.sending import batch_length
 from ktui.adapters.changes.dead_letters.targets import TargetTopic
 from ktui.adapters.changes.groups.readers import ReadingGroup
-from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.dead_letters.causes import MOST_LETTERS
-from ktui.adapters.dead_letters.journal import Ending
+from ktui.adapters.dead_letters.causes import MAX_COUNTED_LETTERS
+from ktui.adapters.dead_letters.journal import BatchOutcome
 
 Readers = Mapping[str, Sequence[ReadingGroup] | None]
 """The consumer groups of each target topic, or None if they could not be listed."""
@@ -23,17 +23,17 @@ _MAX_LISTED: Final = 5
 _RETRY_SUFFIXES: Final = ("-retry", "-retry-0", ".retry", "_retry")
 
 
-def letters(count: int) -> str:
+def format_letter_count(count: int) -> str:
     """Return a count such as "3 dead letters"."""
-    return counted(count, "dead letter")
+    return format_count(count, "dead letter")
 
 
-def facts(change: SendBack, choice: Choice) -> Iterator[str]:
+def plan_facts(change: SendBack, choice: SendBackSelection) -> Iterator[str]:
     """Yield the plan lines that describe what is sent and how."""
     for name, count in choice.by_target.most_common():
-        yield f"Sends {letters(count)} from {change.topic} to {name}, with the failure headers removed."
+        yield f"Sends {format_letter_count(count)} from {change.topic} to {name}, with the failure headers removed."
     if choice.sent_before:
-        yield f"Not included: {already_sent(change, choice)}"
+        yield f"Not included: {describe_already_sent(change, choice)}"
     yield from _uncompared_notes(choice.comparison)
     trial_count = sum(count > 1 for count in choice.causes.values()) if change.wait_s else 0
     if trial_count:
@@ -43,12 +43,12 @@ def facts(change: SendBack, choice: Choice) -> Iterator[str]:
     if len(choice.letters) > 1:
         seconds = ceil(len(choice.letters) / change.rate) + trial_count * change.wait_s
         duration = f"{seconds}s" if seconds < 2 * _MINUTE_S else f"{round(seconds / _MINUTE_S):,} min"
-        yield f"At {counted(change.rate, 'record')} per second, this takes about {duration}."
+        yield f"At {format_count(change.rate, 'record')} per second, this takes about {duration}."
     if choice.in_transactions and not any(target.is_unreadable for target in choice.written_to):
         yield "Batches are transactional: read_committed consumers see each record once, even after an interruption."
 
 
-def already_sent(change: SendBack, choice: Choice) -> str:
+def describe_already_sent(change: SendBack, choice: SendBackSelection) -> str:
     """Return a message that says where the skipped dead letters were sent before, and how to send them again."""
     sentences = [
         f"{_already_sent_text(topic, count)}." for topic, count in choice.sent_before_to.most_common()
@@ -59,12 +59,12 @@ def already_sent(change: SendBack, choice: Choice) -> str:
         sentences.append(f"Use --resend to also send them to {change.to or 'the source topic'}.")
         if unknown := choice.sent_before_to[None]:
             sentences.append(
-                f"--resend also sends the {letters(unknown)} with no recorded target, which may create duplicates."
+                f"--resend also sends the {format_letter_count(unknown)} with no recorded target, which may create duplicates."
             )
     return " ".join(sentences)
 
 
-def retry_topics(choice: Choice, topics: TopicMap) -> Iterator[str]:
+def retry_topic_hints(choice: SendBackSelection, topics: TopicMap) -> Iterator[str]:
     """Yield a suggestion for each target that has a retry topic.
 
     Only the failed application reads its retry topic, so no other group would see the records twice.
@@ -77,7 +77,7 @@ def retry_topics(choice: Choice, topics: TopicMap) -> Iterator[str]:
             yield f"The retry topic {retry} exists. Use --to {retry} so that other consumer groups get no duplicates."
 
 
-def warnings(change: SendBack, choice: Choice, readers: Readers) -> Iterator[str]:
+def plan_warnings(change: SendBack, choice: SendBackSelection, readers: Readers) -> Iterator[str]:
     """Yield all the warnings for a send-back plan."""
     yield from _content_warnings(choice)
     yield from _selection_warnings(change, choice)
@@ -87,7 +87,7 @@ def warnings(change: SendBack, choice: Choice, readers: Readers) -> Iterator[str
         yield from _partition_warnings(change, target, choice)
         yield from _target_warnings(change, target, choice)
     if not choice.in_transactions:
-        max_duplicates = counted(min(len(choice.letters), batch_length(change.rate)), "record")
+        max_duplicates = format_count(min(len(choice.letters), batch_length(change.rate)), "record")
         reason = f" (not authorized: requires Write on transactional ID {change.transactional_id})"
         reason = "" if change.without_transactions else reason
         yield (
@@ -96,20 +96,20 @@ def warnings(change: SendBack, choice: Choice, readers: Readers) -> Iterator[str
         )
     if choice.broken_off is not None:
         count, ending = choice.broken_off
-        batch = f"An earlier run was interrupted during a batch of {counted(count, 'record')}"
-        if ending is Ending.OPEN:
+        batch = f"An earlier run was interrupted during a batch of {format_count(count, 'record')}"
+        if ending is BatchOutcome.OPEN:
             yield f"{batch}. Its transaction is ended first, and the batch is resent only if it was not committed."
         else:
             yield f"{batch}. The outcome of that batch is unknown, so it may be duplicated."
-    if len(choice.letters) >= MOST_LETTERS:
-        yield f"One run sends at most {letters(MOST_LETTERS)}. Run the command again to send the rest."
-    yield from staying(choice)
+    if len(choice.letters) >= MAX_COUNTED_LETTERS:
+        yield f"One run sends at most {format_letter_count(MAX_COUNTED_LETTERS)}. Run the command again to send the rest."
+    yield from unsendable_warnings(choice)
 
 
-def staying(choice: Choice) -> Iterator[str]:
+def unsendable_warnings(choice: SendBackSelection) -> Iterator[str]:
     """Yield the reasons why dead letters cannot be sent, most frequent first."""
     for reason, count in choice.left.most_common(_MAX_LISTED):
-        yield f"{letters(count)} cannot be sent: {reason}."
+        yield f"{format_letter_count(count)} cannot be sent: {reason}."
     others = sum(count for _, count in choice.left.most_common()[_MAX_LISTED:])
     if others:
         yield f"{others:,} more cannot be sent for other reasons."
@@ -118,19 +118,19 @@ def staying(choice: Choice) -> Iterator[str]:
 def _already_sent_text(topic: str | None, count: int) -> str:
     """Return a phrase such as "3 dead letters were already sent to orders"."""
     where = "(target topic not recorded)" if topic is None else f"to {topic}"
-    return f"{letters(count)} {'was' if count == 1 else 'were'} already sent {where}"
+    return f"{format_letter_count(count)} {'was' if count == 1 else 'were'} already sent {where}"
 
 
 def _uncompared_notes(comparison: Comparison) -> Iterator[str]:
     """Yield notes about dead letters that were not compared with their originals."""
     if count := comparison.unavailable:
         originals = "the original record, which is" if count == 1 else "the original records, which are"
-        yield f"{letters(count)} could not be compared with {originals} deleted or unreadable."
+        yield f"{format_letter_count(count)} could not be compared with {originals} deleted or unreadable."
     if count := comparison.skipped:
-        yield f"The comparison with the originals timed out after {BUDGET_S:g}s, leaving {letters(count)} unchecked."
+        yield f"The comparison with the originals timed out after {BUDGET_S:g}s, leaving {format_letter_count(count)} unchecked."
 
 
-def _content_warnings(choice: Choice) -> Iterator[str]:
+def _content_warnings(choice: SendBackSelection) -> Iterator[str]:
     """Warn about dead letters that differ from their originals, or lack their payload or headers."""
     comparison = choice.comparison
     if comparison.example is not None:
@@ -140,23 +140,23 @@ def _content_warnings(choice: Choice) -> Iterator[str]:
             found = f"Dead letter {position} differs from the original record ({', '.join(comparison.parts)})"
         else:
             found = (
-                f"{letters(comparison.different)} differ from the original records ({parts}; for example "
+                f"{format_letter_count(comparison.different)} differ from the original records ({parts}; for example "
                 f"{position})"
             )
         yield f"{found}. ktui sends the dead letter's content, not the original's."
     for topic, count in choice.payloads_from.most_common():
         yield (
-            f"The missing key and value of {letters(count)} will be copied from {topic}, using the offset in the "
+            f"The missing key and value of {format_letter_count(count)} will be copied from {topic}, using the offset in the "
             "headers. ktui cannot verify that the record at that offset is the one that failed."
         )
     if choice.without_headers:
         yield (
-            f"{letters(choice.without_headers)} will be sent without the application's headers. Those headers "
+            f"{format_letter_count(choice.without_headers)} will be sent without the application's headers. Those headers "
             "exist only in the original records, which are deleted, unreadable or different."
         )
 
 
-def _selection_warnings(change: SendBack, choice: Choice) -> Iterator[str]:
+def _selection_warnings(change: SendBack, choice: SendBackSelection) -> Iterator[str]:
     """Warn about dead letters that will be resent, and about cause IDs that match several causes."""
     for topic, count in choice.resent_after.most_common():
         yield f"{_already_sent_text(topic, count)} and will be resent."
@@ -168,7 +168,7 @@ def _selection_warnings(change: SendBack, choice: Choice) -> Iterator[str]:
 
 
 def _consumer_warnings(
-    name: str, count: int, groups: Sequence[ReadingGroup] | None, choice: Choice
+    name: str, count: int, groups: Sequence[ReadingGroup] | None, choice: SendBackSelection
 ) -> Iterator[str]:
     """Warn about the consumer groups that will receive the records again, or that there are none."""
     records = "this record" if count == 1 else f"these {count:,} records"
@@ -193,34 +193,34 @@ def _format_groups(groups: Sequence[ReadingGroup]) -> str:
     return f"Consumer group {names}" if len(groups) == 1 else f"Consumer groups {names}"
 
 
-def _partition_warnings(change: SendBack, target: TargetTopic, choice: Choice) -> Iterator[str]:
+def _partition_warnings(change: SendBack, target: TargetTopic, choice: SendBackSelection) -> Iterator[str]:
     """Warn about records whose partition changes, does not match their key or is a guess."""
     name, count = target.topic.name, len(target.topic.partitions)
-    moved = f"{letters(choice.moved[name])} will go to a different partition than before"
+    moved = f"{format_letter_count(choice.moved[name])} will go to a different partition than before"
     if target.grown_from is not None:
         yield (
             f"{name} appears to have grown from {target.grown_from:,} to {count:,} partitions, so {moved} "
             f"(by key, using {target.partitioner or target.guess})."
         )
     elif choice.moved[name]:
-        yield f"{name} now has only {counted(count, 'partition')}, so {moved}."
+        yield f"{name} now has only {format_count(count, 'partition')}, so {moved}."
     elif not target.is_sampled and change.to is None:
         yield f"{name} could not be read to check for added partitions. Each record keeps its original partition."
     if target.partitioner is not None and (misplaced := choice.misplaced[name]):
         yield (
-            f"{letters(misplaced)} will keep the original partition, although {target.partitioner} would choose a "
+            f"{format_letter_count(misplaced)} will keep the original partition, although {target.partitioner} would choose a "
             f"different one. There is not enough evidence that partitions were added to {name}."
         )
     if guessed := choice.guessed[name]:
         reason = "has too few keys to identify" if target.is_sampled else "could not be read to identify"
         yield (
-            f"ktui guessed the partition for {letters(guessed)} using {target.guess}, because {name} {reason} "
+            f"ktui guessed the partition for {format_letter_count(guessed)} using {target.guess}, because {name} {reason} "
             "its partitioner. A wrong guess splits a key across two partitions. Use --partitioner to specify "
             "the partitioner."
         )
 
 
-def _target_warnings(change: SendBack, target: TargetTopic, choice: Choice) -> Iterator[str]:
+def _target_warnings(change: SendBack, target: TargetTopic, choice: SendBackSelection) -> Iterator[str]:
     """Warn about the target topic's compaction, missing Read permission, offline partitions and retention."""
     name = target.topic.name
     if target.is_compacted:
@@ -236,6 +236,6 @@ def _target_warnings(change: SendBack, target: TargetTopic, choice: Choice) -> I
             "may be duplicated."
         )
     if leaderless := target.topic.leaderless:
-        yield f"{name} has {counted(len(leaderless), 'offline partition')} out of {len(target.topic.partitions):,}."
+        yield f"{name} has {format_count(len(leaderless), 'offline partition')} out of {len(target.topic.partitions):,}."
     if change.keeps_timestamp:
         yield f"The records keep their timestamps, so retention in {name} may delete them before they are consumed."

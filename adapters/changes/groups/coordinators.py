@@ -9,30 +9,35 @@ from typing import Final, TypeVar
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
-from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.client import Send, before_change
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of, refusal, sentence_of
+from ktui.adapters.client.protocol.error_codes import (
+    ErrorCode,
+    describe_error_code,
+    error_code_name,
+    error_for_code,
+)
 from ktui.adapters.client.retries import MAY_FOLLOW_APPEND, error_codes_in
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     RequestError,
-    UnknownOutcome,
-    WrongCluster,
+    UnknownOutcomeError,
+    WrongClusterError,
 )
-from ktui.adapters.groups.model import GroupDescription, GroupListed, GroupType
+from ktui.adapters.groups.model import GroupDescription, GroupListing, GroupType
 from ktui.adapters.groups.past.partition_of import OFFSETS
-from ktui.adapters.groups.reading import GroupTold, read_groups
+from ktui.adapters.groups.reading import GroupReport, read_groups
 from ktui.adapters.groups.requests.group_offsets import hidden_topics
 from ktui.adapters.groups.requests.list_groups import list_groups
 from ktui.frozen import frozen
 
 T = TypeVar("T")
 _NO_COORDINATOR: Final = -1
-LIVE: Final = frozenset({
+ACTIVE_GROUP_CODES: Final = frozenset({
     ErrorCode.NON_EMPTY_GROUP, ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.ILLEGAL_GENERATION,
     ErrorCode.REBALANCE_IN_PROGRESS, ErrorCode.FENCED_MEMBER_EPOCH, ErrorCode.STALE_MEMBER_EPOCH,
 })  # fmt: skip
@@ -40,10 +45,10 @@ LIVE: Final = frozenset({
 
 
 @frozen
-class GroupThere:
+class CurrentGroup:
     """A group's description and committed offsets, as its coordinator currently reports them."""
 
-    listed: GroupListed
+    listed: GroupListing
     seen: GroupDescription
     offsets: Mapping[TopicPartition, int]
     """The committed offsets."""
@@ -60,7 +65,7 @@ class GroupThere:
         return f"broker {self.listed.coordinator}, the group coordinator"
 
 
-async def find_group(admin: AdminClient, name: str) -> GroupListed:
+async def find_group(admin: AdminClient, name: str) -> GroupListing:
     """Return the group's listing, which names its coordinator. Raises RequestError if no broker lists the group."""
     group, silent = await _search_brokers(admin, name)
     if group is not None:
@@ -68,23 +73,23 @@ async def find_group(admin: AdminClient, name: str) -> GroupListed:
     caveat = f" (broker {', '.join(map(str, silent))} did not respond)" if silent else ""
     code = ErrorCode.GROUP_ID_NOT_FOUND
     text = f"Group {name} does not exist, or you are not authorized to describe it{caveat}."
-    raise RequestError(code, name_of(code), text)
+    raise RequestError(code, error_code_name(code), text)
 
 
-async def _search_brokers(admin: AdminClient, name: str) -> tuple[GroupListed | None, list[int]]:
+async def _search_brokers(admin: AdminClient, name: str) -> tuple[GroupListing | None, list[int]]:
     """Send ListGroups to all brokers concurrently to find a group.
 
     Returns its listing, or None and the brokers that did not respond.
     """
     brokers = list((await admin.identity()).brokers)
-    mismatches: list[WrongCluster] = []
+    mismatches: list[WrongClusterError] = []
 
-    async def groups_of(broker: int) -> Sequence[GroupListed]:
+    async def groups_of(broker: int) -> Sequence[GroupListing]:
         try:
             return await admin.client.on_broker(
                 ApiKey.LIST_GROUPS, broker, partial(list_groups, broker=broker)
             )
-        except WrongCluster as mismatch:
+        except WrongClusterError as mismatch:
             mismatches.append(mismatch)
             raise
 
@@ -98,7 +103,7 @@ async def _search_brokers(admin: AdminClient, name: str) -> tuple[GroupListed | 
     return None, [broker for broker, groups in zip(brokers, listings, strict=True) if groups is UNKNOWN]
 
 
-async def group_there(admin: AdminClient, name: str) -> GroupThere:
+async def require_group(admin: AdminClient, name: str) -> CurrentGroup:
     """Fetch the members and offsets of an existing group.
 
     Raises RequestError if the group does not exist, and AuthorizationError if it may not be described.
@@ -106,25 +111,25 @@ async def group_there(admin: AdminClient, name: str) -> GroupThere:
     return await _describe_group(admin, await find_group(admin, name))
 
 
-async def group_there_or_new(admin: AdminClient, name: str) -> GroupThere:
+async def fetch_group_or_new(admin: AdminClient, name: str) -> CurrentGroup:
     """Fetch a group's members and offsets, or return a new empty group if all brokers respond and none lists it."""
     listed, silent = await _search_brokers(admin, name)
     if listed is not None:
         return await _describe_group(admin, listed)
     if silent:
-        return await group_there(admin, name)
-    placeholder = GroupListed(name, _NO_COORDINATOR, GroupType.CLASSIC, "", None)
-    return GroupThere(placeholder, GroupDescription(name, "Empty", (), ""), {}, is_new=True)
+        return await require_group(admin, name)
+    placeholder = GroupListing(name, _NO_COORDINATOR, GroupType.CLASSIC, "", None)
+    return CurrentGroup(placeholder, GroupDescription(name, "Empty", (), ""), {}, is_new=True)
 
 
-async def _describe_group(admin: AdminClient, listed: GroupListed) -> GroupThere:
+async def _describe_group(admin: AdminClient, listed: GroupListing) -> CurrentGroup:
     """Read a listed group's members and offsets from its coordinator. Raises AuthorizationError if unreadable."""
     name = listed.name
 
-    async def read(link: Link) -> GroupTold:
+    async def read(link: Link) -> GroupReport:
         group = (await read_groups(link, [listed]))[name]
         if group.has_moved:
-            raise refusal(
+            raise error_for_code(
                 ErrorCode.NOT_COORDINATOR,
                 f"{name} was not changed: its coordinator is moving to another broker. Try again.",
             )
@@ -134,13 +139,15 @@ async def _describe_group(admin: AdminClient, listed: GroupListed) -> GroupThere
     if response.seen is None or response.offsets is None:
         text = f"{name} was not changed: its members or offsets could not be read ({response.reason})."
         raise AuthorizationError(
-            ErrorCode.GROUP_AUTHORIZATION_FAILED, name_of(ErrorCode.GROUP_AUTHORIZATION_FAILED), text
+            ErrorCode.GROUP_AUTHORIZATION_FAILED, error_code_name(ErrorCode.GROUP_AUTHORIZATION_FAILED), text
         )
     offsets = {key: committed.offset for key, committed in response.offsets.items()}
-    return GroupThere(listed, response.seen, offsets, unseen=response.reason if response.is_partial else None)
+    return CurrentGroup(
+        listed, response.seen, offsets, unseen=response.reason if response.is_partial else None
+    )
 
 
-async def may_have_more(admin: AdminClient, there: GroupThere) -> bool:
+async def may_have_hidden_offsets(admin: AdminClient, there: CurrentGroup) -> bool:
     """Return whether the group may have offsets on topics that the principal may not describe.
 
     Brokers omit such offsets from their responses. The result is also True if the check fails.
@@ -153,7 +160,9 @@ async def may_have_more(admin: AdminClient, there: GroupThere) -> bool:
     return hidden is UNKNOWN or bool(hidden)
 
 
-async def refuse_hidden(admin: AdminClient, there: GroupThere, topics: Collection[str], undone: str) -> None:
+async def reject_hidden_topics(
+    admin: AdminClient, there: CurrentGroup, topics: Collection[str], undone: str
+) -> None:
     """Raise AuthorizationError if the principal may not describe one of the topics.
 
     The group would otherwise appear to have no offsets on that topic.
@@ -169,13 +178,13 @@ async def refuse_hidden(admin: AdminClient, there: GroupThere, topics: Collectio
     if hidden:
         code, names = ErrorCode.TOPIC_AUTHORIZATION_FAILED, ", ".join(sorted(hidden))
         text = f"{undone}: you are not authorized to read its offsets on {names}. Requires Describe on topic {names}."
-        raise AuthorizationError(code, name_of(code), text)
+        raise AuthorizationError(code, error_code_name(code), text)
 
 
 async def change_group(admin: AdminClient, api: ApiKey, name: str, send: Send[T], within_s: float) -> T:
     """Send an idempotent change to a group's coordinator, retrying while the coordinator moves.
 
-    Raises `UnknownOutcome` if no attempt succeeded and one of them may have been appended to the coordinator's
+    Raises `UnknownOutcomeError` if no attempt succeeded and one of them may have been appended to the coordinator's
     log.
     """
     codes: list[int] = []
@@ -194,8 +203,10 @@ async def change_group(admin: AdminClient, api: ApiKey, name: str, send: Send[T]
     else:
         if MAY_FOLLOW_APPEND.isdisjoint(codes) or 0 in codes:
             return response
-        reason = sentence_of(codes[-1])
-    raise UnknownOutcome(f"The coordinator may have stored the change, but did not confirm it ({reason}).")
+        reason = describe_error_code(codes[-1])
+    raise UnknownOutcomeError(
+        f"The coordinator may have stored the change, but did not confirm it ({reason})."
+    )
 
 
 async def send_to_coordinator(
@@ -210,14 +221,14 @@ async def send_to_coordinator(
     return await admin.client.on_coordinator(api, name, send, coordinator=coordinator, within_s=within_s)
 
 
-async def _read_from_coordinator(admin: AdminClient, group: GroupListed, send: Send[T]) -> T:
+async def _read_from_coordinator(admin: AdminClient, group: GroupListing, send: Send[T]) -> T:
     """Send a read request to the coordinator of a listed group."""
     return await admin.client.on_coordinator(
         ApiKey.OFFSET_FETCH, group.name, send, coordinator=group.coordinator
     )
 
 
-def refuse_live(there: GroupThere, undone: str) -> None:
+def reject_active_group(there: CurrentGroup, undone: str) -> None:
     """Raise RequestError if the group is active.
 
     Kafka rejects offset changes for an active group, and its members' commits would overwrite them.
@@ -228,26 +239,26 @@ def refuse_live(there: GroupThere, undone: str) -> None:
     clients = sorted({member.client_id for member in description.members})
     shown = ", ".join(clients[:3]) + (", …" if len(clients) > 3 else "")
     activity = (
-        f"has {counted(len(description.members), 'active member')} ({shown})"
+        f"has {format_count(len(description.members), 'active member')} ({shown})"
         if description.members
         else f"is in state {description.state}"
     )
     consumers = "the consumer" if len(description.members) == 1 else "the consumers"
     raise RequestError(
         ErrorCode.NON_EMPTY_GROUP,
-        name_of(ErrorCode.NON_EMPTY_GROUP),
+        error_code_name(ErrorCode.NON_EMPTY_GROUP),
         f"{undone}: the group {activity}. Stop {consumers} first, because offsets can only be changed while the group "
         "is inactive. A consumer that was killed remains a member until its session times out.",
     )
 
 
-def refuse_share(there: GroupThere, undone: str) -> None:
+def reject_share_group(there: CurrentGroup, undone: str) -> None:
     """Raise RequestError for a share group, which stores a different kind of offsets."""
     if there.listed.type is GroupType.SHARE:
         text = f"{undone}: this operation is not supported for share groups."
-        raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)
+        raise RequestError(ErrorCode.INVALID_REQUEST, error_code_name(ErrorCode.INVALID_REQUEST), text)
 
 
-def part_text(key: TopicPartition) -> str:
+def format_group_partition(key: TopicPartition) -> str:
     """Format a topic partition as `orders 3`."""
     return f"{key[0]} {key[1]}"

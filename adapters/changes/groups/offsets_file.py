@@ -22,7 +22,7 @@ _SEPARATORS: Final = (",", ";", "\t")
 """The accepted separators. The one that Excel writes depends on the user's locale."""
 
 
-def offsets_text(offsets: Mapping[str, Mapping[TopicPartition, int]]) -> str:
+def format_offsets_csv(offsets: Mapping[str, Mapping[TopicPartition, int]]) -> str:
     """Format offsets by group as CSV. The group column is omitted if there is exactly one group."""
     stream = io.StringIO()
     writer = csv.writer(stream, lineterminator="\n")

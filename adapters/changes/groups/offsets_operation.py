@@ -8,13 +8,13 @@ from functools import partial
 from typing import ClassVar, TypeVar
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import Change, Subject, SubjectKind
-from ktui.adapters.changes.endings import Evidence, Proof, acknowledged
-from ktui.adapters.changes.groups.coordinators import change_group, part_text
+from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
+from ktui.adapters.changes.endings import ChangeEvidence, Proof, acknowledged_evidence
+from ktui.adapters.changes.groups.coordinators import change_group, format_group_partition
 from ktui.adapters.changes.operation import ApplyContext, Operation
-from ktui.adapters.changes.plan import Plan
+from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.sentences import refusal_error
-from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -44,8 +44,8 @@ class OffsetsOperation(Operation[O]):
     did: ClassVar[str]
     """The past participle used in result messages, such as `set`."""
 
-    def subject(self, change: O) -> Subject:
-        return Subject(SubjectKind.GROUP, (change.group,))
+    def subject(self, change: O) -> ChangeSubject:
+        return ChangeSubject(SubjectKind.GROUP, (change.group,))
 
     def resources(self, change: O) -> Mapping[SubjectKind, Collection[str]]:
         return {SubjectKind.GROUP: (change.group,), SubjectKind.TOPIC: self.topics(change)}
@@ -74,20 +74,20 @@ class OffsetsOperation(Operation[O]):
     def refusal_reason(self, key: TopicPartition, told: ChangeResult) -> str | None:
         """Return the operation's own explanation of a partition's error, or None to use the broker's."""
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: O) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: O) -> ChangeEvidence:
         """Send the offset change to the coordinator, and verify it by polling if the response is lost.
 
         Raises RequestError if every partition is refused.
         """
         keys = self.keys(change)
         if not keys:
-            return acknowledged(f"{change.group} is already at these offsets. Nothing was sent.")
+            return acknowledged_evidence(f"{change.group} is already at these offsets. Nothing was sent.")
         context.report_sent(plan)
         send = partial(self.send, change=change)
         sending = change_group(context.admin, self.api, change.group, send, context.timeout_s)
         results, lost = await context.await_response(sending)
         if results is None:
-            return Evidence(
+            return ChangeEvidence(
                 lost,
                 await context.wait_for_proof(
                     Proof(True, partial(self.has_taken_effect, context.admin, change))
@@ -97,13 +97,15 @@ class OffsetsOperation(Operation[O]):
             )
         refused = {key: result for key, result in results.items() if result.code}
         if not refused:
-            return acknowledged(self.success_message(change))
+            return acknowledged_evidence(self.success_message(change))
         key, first = next(iter(refused.items()))
         error = self._partition_error(change, key, first)
         if len(refused) == len(keys):
             raise error
-        count_text = f"{len(keys) - len(refused)} of {counted(len(keys), 'offset')}"
-        return acknowledged(f"{count_text} {self.did}; {part_text(key)}: {error}", is_whole=False)
+        count_text = f"{len(keys) - len(refused)} of {format_count(len(keys), 'offset')}"
+        return acknowledged_evidence(
+            f"{count_text} {self.did}; {format_group_partition(key)}: {error}", is_whole=False
+        )
 
     def _partition_error(self, change: O, key: TopicPartition, result: ChangeResult) -> RequestError:
         """Return the exception for a partition whose offset change was refused."""

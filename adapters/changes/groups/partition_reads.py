@@ -10,20 +10,20 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
-from ktui.adapters.changes.groups.coordinators import part_text
+from ktui.adapters.changes.groups.coordinators import format_group_partition
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.leaders import LeaderMap
-from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import NotSupported, RequestError
+from ktui.adapters.common.errors import NotSupportedError, RequestError
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.keys import has_schema_prefix
 from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record
-from ktui.adapters.typed.moments import written
+from ktui.adapters.typed.moments import format_timestamp_ms
 
 _MAX_PREVIEWED_PARTITIONS: Final = 50
 _MAX_CHECKED_PARTITIONS: Final = 10
@@ -34,7 +34,7 @@ _MAX_READS: Final = 50
 """The search for the next record ends after this many responses that hold only aborted records."""
 
 
-async def unread_record(
+async def read_next_record(
     admin: AdminClient, topic: TopicDescription, index: int, offset: int, end: int
 ) -> Record | None:
     """Return the first committed record from `offset` up to `end`, or None if there is none to read now.
@@ -53,7 +53,7 @@ def _committed_records(
     return RecordStream(reader, index, offsets, fetch_bytes=_FETCH_BYTES)
 
 
-async def unread_words(
+async def preview_next_records(
     admin: AdminClient,
     topics: Mapping[str, TopicDescription],
     places: Mapping[TopicPartition, int],
@@ -66,7 +66,10 @@ async def unread_words(
     """
     keys = [key for key, offset in places.items() if offset < ends[key]][:_MAX_PREVIEWED_PARTITIONS]
     records = await asyncio.gather(
-        *(best_effort(unread_record(admin, topics[key[0]], key[1], places[key], ends[key])) for key in keys)
+        *(
+            best_effort(read_next_record(admin, topics[key[0]], key[1], places[key], ends[key]))
+            for key in keys
+        )
     )
     return {
         key: words(record)
@@ -75,7 +78,7 @@ async def unread_words(
     }
 
 
-async def refuse_without_times(
+async def require_timestamps(
     admin: AdminClient,
     topics: Mapping[str, TopicDescription],
     starts: Mapping[TopicPartition, int],
@@ -94,8 +97,8 @@ async def refuse_without_times(
         if has_timestamps is True:
             continue
         problem = "could not be checked for timestamps" if has_timestamps is UNKNOWN else "have no timestamps"
-        text = f"{undone}: the records in {part_text(key)} {problem}. Specify an offset instead."
-        raise RequestError(ErrorCode.INVALID_TIMESTAMP, name_of(ErrorCode.INVALID_TIMESTAMP), text)
+        text = f"{undone}: the records in {format_group_partition(key)} {problem}. Specify an offset instead."
+        raise RequestError(ErrorCode.INVALID_TIMESTAMP, error_code_name(ErrorCode.INVALID_TIMESTAMP), text)
 
 
 async def _has_timestamps(
@@ -106,16 +109,16 @@ async def _has_timestamps(
     If the leader reports no maximum timestamp, this reads the first record, which requires Read.
     """
     results = await admin.client.max_timestamps([(topic.name, index)], LeaderMap([topic]))
-    with contextlib.suppress(NotSupported):
+    with contextlib.suppress(NotSupportedError):
         if all_values(results)[topic.name, index] is not None:
             return True
-    record = await unread_record(admin, topic, index, first, end)
+    record = await read_next_record(admin, topic, index, first, end)
     return record is None or record.timestamp >= 0
 
 
-def record_words(record: Record, masks: Masks, zone: tzinfo | None) -> str:
+def summarize_record(record: Record, masks: Masks, zone: tzinfo | None) -> str:
     """Return a record's time and masked key, such as `2026-11-23 13:00:00 UTC, key c42`."""
-    timestamp = "no timestamp" if record.timestamp < 0 else written(record.timestamp, zone)
+    timestamp = "no timestamp" if record.timestamp < 0 else format_timestamp_ms(record.timestamp, zone)
     if record.key is None or has_schema_prefix(record.key):
         return timestamp
     text = Decoder(masks=masks).read(record.key, record.topic, RecordPart.KEY, headers=record.headers).text
@@ -126,7 +129,7 @@ async def record_to_skip(
     admin: AdminClient, group: str, topic: TopicDescription, index: int, offset: int | None, end: int
 ) -> Record:
     """Return the record that the group would consume next. Raises RequestError if there is none."""
-    undone, where = f"{group} was not changed", part_text((topic.name, index))
+    undone, where = f"{group} was not changed", format_group_partition((topic.name, index))
     if offset is None:
         text = f"{undone}: it has no committed offset for {where}."
     elif offset >= end:
@@ -136,7 +139,7 @@ async def record_to_skip(
         if records := await stream.first(1, max_reads=_MAX_READS):
             return records[0]
         text = f"{undone}: {_explain_missing_record(stream, where, offset)}"
-    raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)
+    raise RequestError(ErrorCode.INVALID_REQUEST, error_code_name(ErrorCode.INVALID_REQUEST), text)
 
 
 def _explain_missing_record(stream: RecordStream, where: str, offset: int) -> str:

@@ -9,15 +9,21 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.topic_checks import counted
-from ktui.adapters.changes.topics.extent import extents_of
+from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.changes.topics.extent import fetch_offset_ranges
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.types import OffsetRange, TopicDescription
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
-from ktui.adapters.groups.model import EMPTY_STATES, GroupListed, Member
+from ktui.adapters.groups.model import EMPTY_STATES, GroupListing, Member
 from ktui.adapters.groups.past.partition_of import OFFSETS
-from ktui.adapters.groups.reading import AT_ONCE, GroupTold, batches, read_groups, readers_among
+from ktui.adapters.groups.reading import (
+    GROUPS_PER_REQUEST,
+    GroupReport,
+    batches,
+    find_topic_consumers,
+    read_groups,
+)
 from ktui.adapters.groups.requests.list_groups import list_groups
 from ktui.frozen import frozen
 
@@ -37,7 +43,7 @@ class ReadingGroup:
     """The lag on the topic, or None if it is unknown, nothing is committed, or an offset is beyond the end."""
 
 
-async def readers_of(admin: AdminClient, topic: TopicDescription) -> tuple[ReadingGroup, ...]:
+async def find_consuming_groups(admin: AdminClient, topic: TopicDescription) -> tuple[ReadingGroup, ...]:
     """Return the groups that consume the topic, those with the most members first.
 
     Raises AdapterError if a broker does not respond.
@@ -51,20 +57,22 @@ async def readers_of(admin: AdminClient, topic: TopicDescription) -> tuple[Readi
             for broker in brokers
         )
     )
-    ranges = await extents_of(admin, topic)
+    ranges = await fetch_offset_ranges(admin, topic)
     readers = [
         _summarize_group(name, group, topic, ranges) for groups in results for name, group in groups.items()
     ]
     return tuple(sorted(readers, key=lambda reader: (-reader.members, reader.group)))
 
 
-async def readers_before_deletion(admin: AdminClient, topic: TopicDescription) -> tuple[ReadingGroup, ...]:
+async def consuming_groups_before_deletion(
+    admin: AdminClient, topic: TopicDescription
+) -> tuple[ReadingGroup, ...]:
     """Return the groups that consume the topic, raising AdapterError if none is active while some groups are offline.
 
     No broker lists a group whose offsets partition has no leader. Detecting that requires Describe on
     `__consumer_offsets`.
     """
-    readers = await readers_of(admin, topic)
+    readers = await find_consuming_groups(admin, topic)
     if not any(reader.members for reader in readers):
         with suppress(AuthorizationError):
             offsets = await admin.topic(OFFSETS)
@@ -73,7 +81,7 @@ async def readers_before_deletion(admin: AdminClient, topic: TopicDescription) -
     return readers
 
 
-def reader_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
+def consumer_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
     """Yield a warning that names the active groups, or says that they are unknown if `readers` is None."""
     if readers is None:
         yield (
@@ -92,23 +100,23 @@ def reader_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
 def _describe_group(reader: ReadingGroup) -> str:
     """Return a group's name with its member count and lag."""
     lag = "" if reader.lag is None else f", lag {reader.lag:,}"
-    return f"{reader.group} ({counted(reader.members, 'member')}{lag})"
+    return f"{reader.group} ({format_count(reader.members, 'member')}{lag})"
 
 
-async def _read_groups_on_broker(link: Link, broker: int, topic: TopicDescription) -> dict[str, GroupTold]:
+async def _read_groups_on_broker(link: Link, broker: int, topic: TopicDescription) -> dict[str, GroupReport]:
     """Return the details of the groups on one coordinator that consume the topic, by name."""
     groups = await list_groups(link, broker)
     indexes = [partition.index for partition in topic.partitions]
-    found: list[GroupListed] = []
-    for batch in batches(groups, AT_ONCE):
-        names, _ = await readers_among(link, batch, topic.name, indexes)
+    found: list[GroupListing] = []
+    for batch in batches(groups, GROUPS_PER_REQUEST):
+        names, _ = await find_topic_consumers(link, batch, topic.name, indexes)
         found += [group for group in batch if group.name in names]
     found.sort(key=lambda group: group.state in EMPTY_STATES)
     return await read_groups(link, found[:_MAX_DESCRIBED_GROUPS])
 
 
 def _summarize_group(
-    name: str, group: GroupTold, topic: TopicDescription, ranges: Mapping[int, OffsetRange]
+    name: str, group: GroupReport, topic: TopicDescription, ranges: Mapping[int, OffsetRange]
 ) -> ReadingGroup:
     """Count a group's members and total lag on one topic."""
     members = group.seen.members if group.seen is not None else ()

@@ -12,8 +12,15 @@ from typing import Final
 from ktui.adapters.changes.groups.offsets_operation import OffsetsChange
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.typed.fields import Field, Now, OneOf, moment, signed_number, whole_number
-from ktui.adapters.typed.moments import written
+from ktui.adapters.typed.fields import (
+    Field,
+    FieldTimeContext,
+    OneOf,
+    parse_signed_number,
+    parse_whole_number,
+    parse_zoned_timestamp,
+)
+from ktui.adapters.typed.moments import format_timestamp_ms
 from ktui.frozen import frozen
 
 _SEPARATOR: Final = re.compile(r"[\s,;]")
@@ -35,11 +42,11 @@ class ResetTarget(StrEnum):
     """A separate offset for each partition, read from a file."""
 
 
-NEEDS_VALUE: Final = frozenset({ResetTarget.OFFSET, ResetTarget.TIME, ResetTarget.SHIFT})
+TARGETS_WITH_VALUE: Final = frozenset({ResetTarget.OFFSET, ResetTarget.TIME, ResetTarget.SHIFT})
 
 
 @frozen
-class Move:
+class PlannedOffset:
     """The planned change of one partition's committed offset. `before` is None if nothing is committed."""
 
     topic: str
@@ -59,7 +66,7 @@ class ResetOffsets(OffsetsChange):
     aim: ResetTarget
     value: int = 0
     only: tuple[tuple[str, tuple[int, ...] | None], ...] = ()
-    moves: tuple[Move, ...] = ()
+    moves: tuple[PlannedOffset, ...] = ()
     """The offset changes, set during planning. Partitions that are already at the target are omitted."""
     stays: Mapping[TopicPartition, int] = field(default_factory=dict, hash=False)
     """The offsets of the partitions that are already at the target."""
@@ -72,7 +79,7 @@ class ResetOffsets(OffsetsChange):
     @property
     def time_text(self) -> str:
         """Return the formatted target time, or an empty string if the target is not a time."""
-        return written(self.value, self.zone) if self.aim is ResetTarget.TIME else ""
+        return format_timestamp_ms(self.value, self.zone) if self.aim is ResetTarget.TIME else ""
 
     @property
     def offsets(self) -> dict[TopicPartition, int]:
@@ -86,7 +93,7 @@ class ResetOffsets(OffsetsChange):
         return tuple(dict.fromkeys(names))
 
 
-def reset_to_file(group: str, file: str, offsets: Mapping[TopicPartition, int]) -> ResetOffsets:
+def reset_from_file(group: str, file: str, offsets: Mapping[TopicPartition, int]) -> ResetOffsets:
     """Create the change that resets a group to the offsets read from a file."""
     indexes: dict[str, list[int]] = {}
     for topic, index in sorted(offsets):
@@ -95,7 +102,7 @@ def reset_to_file(group: str, file: str, offsets: Mapping[TopicPartition, int]) 
     return ResetOffsets(group, ResetTarget.FILE, only=only, file=file, listed=offsets)
 
 
-def parse_only(text: str) -> tuple[str, tuple[int, ...] | None]:
+def parse_topic_selection(text: str) -> tuple[str, tuple[int, ...] | None]:
     """Parse `orders` or `orders:0,2` into a topic and its partitions (None for all). Raises ConfigError if invalid."""
     name, colon, numbers = text.partition(":")
     name = name.strip()
@@ -107,16 +114,16 @@ def parse_only(text: str) -> tuple[str, tuple[int, ...] | None]:
     return name, tuple(int(part) for part in parts) if colon else None
 
 
-def _parse_selection_field(text: str, now: Now) -> tuple[str, tuple[int, ...] | None]:
+def _parse_selection_field(text: str, now: FieldTimeContext) -> tuple[str, tuple[int, ...] | None]:
     """Parse a topic with optional partitions from an input field. Raises ValueError if it is invalid."""
     del now
     try:
-        return parse_only(text)
+        return parse_topic_selection(text)
     except ConfigError as error:
         raise ValueError(str(error)) from None
 
 
-FIELDS: Final = (
+RESET_FIELDS: Final = (
     Field("group", "Group", metavar="GROUP", is_needed=True, is_here=True),
     OneOf("aim", "To", (
         Field("skip_record", "skip one record", "Skip the next record. Requires --topic TOPIC:P.",
@@ -124,12 +131,12 @@ FIELDS: Final = (
         Field("to_latest", "latest", "Reset to the end offset of each partition.", option="--to-latest", is_flag=True),
         Field("to_time", "a time",
               "Reset to the first record at or after this time, e.g. 2026-01-31T12:00, 'yesterday 12:00' "
-              "or 2h (ago). The default time zone is UTC.", option="--to-time", metavar="TIME", read=moment,
+              "or 2h (ago). The default time zone is UTC.", option="--to-time", metavar="TIME", read=parse_zoned_timestamp,
               value_label="Time"),
         Field("shift_by", "shift by N records",
               "Shift the offsets by N. A negative number rewinds.", option="--shift-by",
-              metavar="N", read=signed_number, value_label="Records", hint="a negative number rewinds"),
-        Field("to_offset", "an offset", "Reset to this offset.", option="--to-offset", metavar="N", read=whole_number,
+              metavar="N", read=parse_signed_number, value_label="Records", hint="a negative number rewinds"),
+        Field("to_offset", "an offset", "Reset to this offset.", option="--to-offset", metavar="N", read=parse_whole_number,
               value_label="Offset"),
         Field("from_file", "offsets from a file",
               "Reset to the offsets in a CSV file. Each line is topic,partition,offset or "

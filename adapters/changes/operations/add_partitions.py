@@ -11,27 +11,27 @@ from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
+    ChangeSubject,
     Confirmation,
     DocumentedChange,
-    Grant,
-    Subject,
+    PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import Evidence
-from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Impact, Plan
+from ktui.adapters.changes.endings import ChangeEvidence
+from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.sentences import refusal_error
-from ktui.adapters.changes.spec import MAX_INT32, assignment_of, format_assignment
-from ktui.adapters.changes.topic_checks import counted, still_the_same, topic_there
-from ktui.adapters.changes.watch import watch_created
+from ktui.adapters.changes.spec import MAX_INT32, format_assignment, parse_assignment_field
+from ktui.adapters.changes.topic_checks import check_topic_unchanged, format_count, require_topic
+from ktui.adapters.changes.watch import wait_for_creation
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.create_partitions import create_partitions
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
-from ktui.adapters.typed.fields import Field, Values, whole_number
+from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.typed.fields import Field, Values, parse_whole_number
 from ktui.frozen import frozen
 
 _KEY_MAPPING_WARNING = (
@@ -57,14 +57,18 @@ class AddPartitionsOperation(Operation[AddPartitions]):
 
     name = "add-partitions"
     change = AddPartitions
-    uses = (DocumentedChange("add partitions", "topic alter", Grant(AclOperation.ALTER, SubjectKind.TOPIC)),)
+    uses = (
+        DocumentedChange(
+            "add partitions", "topic alter", PermissionTemplate(AclOperation.ALTER, SubjectKind.TOPIC)
+        ),
+    )
     fields = (
         Field("topic", "Topic", metavar="TOPIC", is_needed=True, is_here=True),
         Field("count", "Partitions", "New total number of partitions.", option="--partitions", metavar="N",
-              read=whole_number, is_needed=True),
+              read=parse_whole_number, is_needed=True),
         Field("assignment", "Assignment",
               "Broker IDs for each new partition, e.g. 1:2,2:3.", option="--replica-assignment",
-              metavar="ID:ID,ID:ID", read=assignment_of,
+              metavar="ID:ID,ID:ID", read=parse_assignment_field,
               hint="brokers per new partition, e.g. 1:2,2:3; empty: automatic"),
     )  # fmt: skip
     can_be_tried = True
@@ -89,8 +93,8 @@ class AddPartitionsOperation(Operation[AddPartitions]):
                 f"The number of partitions must be from 1 to {MAX_INT32:,}, not {change.count:,}."
             )
 
-    def subject(self, change: AddPartitions) -> Subject:
-        return Subject.topics(change.topic)
+    def subject(self, change: AddPartitions) -> ChangeSubject:
+        return ChangeSubject.topics(change.topic)
 
     def confirmation(self, change: AddPartitions) -> Confirmation:
         return YES
@@ -101,37 +105,37 @@ class AddPartitionsOperation(Operation[AddPartitions]):
     def kafka_command_args(self, change: AddPartitions) -> tuple[str, ...]:
         return ("kafka-topics.sh", "--alter", "--topic", change.topic, *_partition_args(change))
 
-    async def plan(self, context: PlanContext, change: AddPartitions) -> Draft:
-        topic = await topic_there(context.admin, change.topic, change.topic_id)
+    async def plan(self, context: PlanContext, change: AddPartitions) -> PlanDraft:
+        topic = await require_topic(context.admin, change.topic, change.topic_id)
         current = len(topic.partitions)
         if change.count == current:
-            raise NothingToDo(
-                f"{change.topic} was not changed: it already has {counted(current, 'partition')}."
+            raise NothingToDoError(
+                f"{change.topic} was not changed: it already has {format_count(current, 'partition')}."
             )
         if change.count < current:
             text = (
-                f"{change.topic} was not changed: it has {counted(current, 'partition')}, and partitions cannot be "
+                f"{change.topic} was not changed: it has {format_count(current, 'partition')}, and partitions cannot be "
                 "removed."
             )
             raise RequestError(ErrorCode.INVALID_PARTITIONS, "INVALID_PARTITIONS", text)
         added = change.count - current
         if change.assignment is not None and len(change.assignment) != added:
             raise ConfigError(
-                f"The replica assignment covers {counted(len(change.assignment), 'partition')}, but "
-                f"{counted(added, 'partition')} would be added."
+                f"The replica assignment covers {format_count(len(change.assignment), 'partition')}, but "
+                f"{format_count(added, 'partition')} would be added."
             )
         factors = {len(partition.replicas) for partition in topic.partitions}
         factor = factors.pop() if len(factors) == 1 else None
-        return Draft(
+        return PlanDraft(
             AddPartitions(change.topic, change.count, change.assignment, topic.id),
-            request=f"CreatePartitions: {change.topic}, from {current:,} to {counted(change.count, 'partition')}",
+            request=f"CreatePartitions: {change.topic}, from {current:,} to {format_count(change.count, 'partition')}",
             undo="not possible. Partitions cannot be removed.",
             facts=(f"partitions   {current:,} → {change.count:,}",),
             warnings=(_KEY_MAPPING_WARNING,),
-            impact=Impact(current, factor, topic_id=topic.id, is_internal=topic.is_internal),
+            impact=TopicImpact(current, factor, topic_id=topic.id, is_internal=topic.is_internal),
         )
 
-    def parameters(self, plan: Plan, change: AddPartitions) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: AddPartitions) -> Mapping[str, object]:
         """Return the old and new partition counts and the assignment for the audit log."""
         before = None if plan.impact is None else plan.impact.partitions
         assignment = None if change.assignment is None else format_assignment(change.assignment)
@@ -139,7 +143,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
 
     async def recheck(self, admin: AdminClient, change: AddPartitions) -> None:
         """Raise RequestError if the topic has been deleted or recreated since planning."""
-        await still_the_same(admin, change.topic, change.topic_id)
+        await check_topic_unchanged(admin, change.topic, change.topic_id)
 
     async def validate(self, admin: AdminClient, change: AddPartitions, timeout_s: float) -> ChangeResult:
         """Send the request in validate-only mode. Raises RequestError if it is rejected."""
@@ -148,7 +152,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             raise _request_error(change, result)
         return result
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: AddPartitions) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: AddPartitions) -> ChangeEvidence:
         context.report_sent(plan)
         result, lost = await context.await_result(
             _send_request(context.admin, change, context.timeout_s, validate_only=False)
@@ -157,16 +161,16 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             raise _request_error(change, result)
         if lost is None:
             context.report_waiting("Partitions added. Waiting for every partition to have a leader.")
-        observed = await watch_created(
+        observed = await wait_for_creation(
             context.admin, change.topic, change.topic_id, change.count, context.patience
         )
         count = 0 if observed.topic is None else len(observed.topic.partitions)
-        state = f"it has {counted(count, 'partition')}" if count else "the topic is not visible"
+        state = f"it has {format_count(count, 'partition')}" if count else "the topic is not visible"
         return observed.evidence(
             lost,
             count >= change.count,
             made=f"Added partitions to {change.topic}",
-            done=f"{change.topic} now has {counted(change.count, 'partition')}.",
+            done=f"{change.topic} now has {format_count(change.count, 'partition')}.",
             unknown=f"It is unknown whether {change.topic} was changed: after {context.patience.wait_s:.0f}s, {state}.",
         )
 
@@ -191,7 +195,7 @@ async def _send_request(
             change.count,
             assignment=change.assignment,
             validate_only=validate_only,
-            timeout_s=timeout_s * SERVER_SHARE,
+            timeout_s=timeout_s * SERVER_TIMEOUT_FRACTION,
         )
 
     return await admin.client.on_controller(send, timeout_s)

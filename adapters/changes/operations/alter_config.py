@@ -11,28 +11,28 @@ from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
+    ChangeSubject,
     Confirmation,
     DocumentedChange,
-    Grant,
-    Need,
-    Subject,
+    PermissionRequirement,
+    PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import Evidence, Proof
-from ktui.adapters.changes.extras import best_effort, or_none
+from ktui.adapters.changes.endings import ChangeEvidence, Proof
+from ktui.adapters.changes.extras import best_effort, unknown_to_none
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Impact, Plan
-from ktui.adapters.changes.reassignments.throttle import RATES
-from ktui.adapters.changes.sentences import refusal_error, words_of
-from ktui.adapters.changes.topic_checks import still_the_same, topic_there
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
+from ktui.adapters.changes.reassignments.throttle import RATE_CONFIGS
+from ktui.adapters.changes.sentences import broker_message_suffix, refusal_error
+from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
 from ktui.adapters.changes.topics.configs import (
     ALL_BROKERS,
     ConfigOwner,
-    for_people,
-    hidden,
-    plain,
+    format_config_with_source,
+    humanize_config_value,
+    mask_secret_config,
+    normalize_config_value,
     read_configs,
-    shown,
 )
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -41,9 +41,9 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.protocol.topic_settings import BROKER_NAMES
 from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue, ResourceType
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
 from ktui.adapters.common.errors import ConfigError, RequestError
-from ktui.adapters.typed.duration_text import duration_text
+from ktui.adapters.typed.duration_text import format_exact_duration
 from ktui.frozen import frozen
 
 _RISK_WARNINGS = {
@@ -57,7 +57,7 @@ _RISK_WARNINGS = {
 _RETENTION_KEYS = frozenset({"retention.ms", "retention.bytes"})
 _HARMLESS_VALUES = {"retention.ms": "-1", "retention.bytes": "-1", "unclean.leader.election.enable": "false"}
 _NormalizedValue = tuple[str | Decimal, ...] | None
-"""A config value as normalized by `plain`, or None if the value is inherited."""
+"""A config value as normalized by `normalize_config_value`, or None if the value is inherited."""
 
 
 def _topic_config_name(key: str) -> str:
@@ -93,13 +93,13 @@ class AlterConfigOperation(Operation[AlterConfig]):
         DocumentedChange(
             "change topic configs",
             "config set, config delete",
-            Grant(AclOperation.ALTER_CONFIGS, SubjectKind.TOPIC),
-            Grant(AclOperation.DESCRIBE, SubjectKind.TOPIC),
+            PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.TOPIC),
+            PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.TOPIC),
         ),
         DocumentedChange(
             "change broker configs",
             "config set --broker",
-            Grant(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER),
+            PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER),
         ),
     )
     done = "changed"
@@ -115,20 +115,20 @@ class AlterConfigOperation(Operation[AlterConfig]):
         if both:
             raise ConfigError(f"Cannot both set and delete {both[0]}.")
 
-    def subject(self, change: AlterConfig) -> Subject:
+    def subject(self, change: AlterConfig) -> ChangeSubject:
         return change.owner.subject
 
-    def required_permissions(self, change: AlterConfig) -> tuple[Need, ...]:
+    def required_permissions(self, change: AlterConfig) -> tuple[PermissionRequirement, ...]:
         """Return the AlterConfigs permission required on the topic, or on the cluster for broker configs."""
         topic_use, broker_use = self.uses
-        use = topic_use if change.owner.kind is ResourceType.TOPIC else broker_use
+        use = topic_use if change.owner.kind is ConfigResourceType.TOPIC else broker_use
         return use.rights[0].requirements_for((change.owner.name,))
 
     def confirmation(self, change: AlterConfig) -> Confirmation:
         return YES
 
     def command_args(self, change: AlterConfig) -> tuple[str, ...]:
-        return config_words(change.owner.option_args, change)
+        return config_command_args(change.owner.option_args, change)
 
     def kafka_command_args(self, change: AlterConfig) -> tuple[str, ...]:
         args = ["kafka-configs.sh", "--alter", *change.owner.option_args]
@@ -139,64 +139,64 @@ class AlterConfigOperation(Operation[AlterConfig]):
             args += ["--delete-config", ",".join(change.deletes)]
         return tuple(args)
 
-    async def plan(self, context: PlanContext, change: AlterConfig) -> Draft:
-        return (await draft_and_way_back(context, change))[0]
+    async def plan(self, context: PlanContext, change: AlterConfig) -> PlanDraft:
+        return (await plan_with_undo(context, change))[0]
 
-    def parameters(self, plan: Plan, change: AlterConfig) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: AlterConfig) -> Mapping[str, object]:
         """Return the set and deleted configs for the audit log, with secrets hidden."""
         return {"set": _redacted_values(change), "delete": list(change.deletes)}
 
     async def recheck(self, admin: AdminClient, change: AlterConfig) -> None:
         """Raise RequestError if the change is for a topic that has been deleted or recreated since planning."""
-        if change.owner.kind is ResourceType.TOPIC:
-            await still_the_same(admin, change.owner.name, change.topic_id)
+        if change.owner.kind is ConfigResourceType.TOPIC:
+            await check_topic_unchanged(admin, change.owner.name, change.topic_id)
 
     async def validate(self, admin: AdminClient, change: AlterConfig, timeout_s: float) -> ChangeResult:
         """Send the request in validate-only mode. Raises RequestError if it is rejected."""
         result = await _send_request(admin, change, timeout_s, validate_only=True)
         if result.code:
-            raise refusal_of(change, result)
+            raise alter_config_error(change, result)
         return result
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: AlterConfig) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: AlterConfig) -> ChangeEvidence:
         context.report_sent(plan)
         result, lost = await context.await_result(
             _send_request(context.admin, change, context.timeout_s, validate_only=False)
         )
         if result is not None and result.code:
-            raise refusal_of(change, result)
+            raise alter_config_error(change, result)
         if lost is None:
             context.report_waiting("Change accepted. Waiting for the brokers to report it.")
         owner = change.owner.text
-        return Evidence(
+        return ChangeEvidence(
             lost,
-            await context.wait_for_proof(proof_of(context.admin, change, is_taken=lost is None)),
-            done=f"Changed {owner}: {done_text(change)}.",
+            await context.wait_for_proof(config_proof(context.admin, change, is_taken=lost is None)),
+            done=f"Changed {owner}: {describe_applied_config_change(change)}.",
             unknown=f"It is unknown whether {change.owner.subject_text} changed: the new values could not be read "
             "back.",
             unseen=f"The change to {owner} was accepted, but the brokers do not report it yet.",
         )
 
 
-async def draft_and_way_back(context: PlanContext, change: AlterConfig) -> tuple[Draft, AlterConfig | None]:
+async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[PlanDraft, AlterConfig | None]:
     """Plan a config change, and return the draft and a change that restores the current values.
 
     The second item is None if any of the current values is unknown.
     """
     owner, impact = change.owner, None
-    if owner.kind is ResourceType.TOPIC:
-        topic = await topic_there(context.admin, owner.name, change.topic_id)
-        impact = Impact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal)
+    if owner.kind is ConfigResourceType.TOPIC:
+        topic = await require_topic(context.admin, owner.name, change.topic_id)
+        impact = TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal)
         change = replace(change, topic_id=topic.id)
-    current = or_none(await best_effort(read_configs(context.admin, owner)))
+    current = unknown_to_none(await best_effort(read_configs(context.admin, owner)))
     known = current or {}
     secret = frozenset(key for key, value in known.items() if value.is_sensitive)
     new = frozenset(key for key in secret if known[key].source is not owner.own_source)
     change = replace(change, secret_keys=secret, new_secrets=new)
     _check_keys_are_writable(change, current)
-    draft = Draft(
+    draft = PlanDraft(
         change,
-        request=f"IncrementalAlterConfigs: {owner.text}, {what_text(change)}",
+        request=f"IncrementalAlterConfigs: {owner.text}, {describe_config_change(change)}",
         undo=_undo_text(change, current),
         facts=tuple(_diff_lines(change, known)),
         warnings=(
@@ -209,7 +209,7 @@ async def draft_and_way_back(context: PlanContext, change: AlterConfig) -> tuple
     return draft, _inverse_change(change, current)
 
 
-def config_words(owners: Sequence[str], change: AlterConfig) -> tuple[str, ...]:
+def config_command_args(owners: Sequence[str], change: AlterConfig) -> tuple[str, ...]:
     """Return the `config set` or `config delete` command line for a change.
 
     `owners` holds the options that select the topics or brokers.
@@ -220,20 +220,23 @@ def config_words(owners: Sequence[str], change: AlterConfig) -> tuple[str, ...]:
     return ("config", "set", *owners, *_key_value_pairs(change), *deletes)
 
 
-def steps_of(change: AlterConfig) -> list[tuple[str, ConfigStep, str | None]]:
+def config_steps(change: AlterConfig) -> list[tuple[str, ConfigStep, str | None]]:
     """Return the (key, operation, value) entries to send in IncrementalAlterConfigs."""
     sets = [(key, ConfigStep.SET, value) for key, value in change.sets.items()]
     return [*sets, *((key, ConfigStep.DELETE, None) for key in change.deletes)]
 
 
-def proof_of(
+def config_proof(
     admin: AdminClient, change: AlterConfig, *, is_taken: bool
 ) -> Proof[dict[str, _NormalizedValue]]:
     """Return a `Proof` that reads the configs back and compares them with the requested values.
 
     `is_taken` says whether the cluster acknowledged the change.
     """
-    expected = {**{key: plain(value) for key, value in change.sets.items()}, **dict.fromkeys(change.deletes)}
+    expected = {
+        **{key: normalize_config_value(value) for key, value in change.sets.items()},
+        **dict.fromkeys(change.deletes),
+    }
     return Proof(expected, partial(_read_overrides, admin, change, is_accepted=is_taken))
 
 
@@ -245,10 +248,10 @@ async def _send_request(
 
     async def send(link: Link) -> ChangeResult:
         resource = (owner.kind, owner.name)
-        results = await alter_configs(link, {resource: steps_of(change)}, validate_only=validate_only)
+        results = await alter_configs(link, {resource: config_steps(change)}, validate_only=validate_only)
         return results[resource]
 
-    if owner.kind is ResourceType.BROKER and owner.name != ALL_BROKERS:
+    if owner.kind is ConfigResourceType.BROKER and owner.name != ALL_BROKERS:
         return await admin.client.on_broker(ApiKey.INCREMENTAL_ALTER_CONFIGS, int(owner.name), send)
     return await admin.client.on_controller(send, timeout_s)
 
@@ -267,9 +270,9 @@ async def _read_overrides(
         if value is None or value.source is not change.owner.own_source:
             overrides[key] = None
         elif value.is_sensitive and (is_accepted or key in change.new_secrets):
-            overrides[key] = plain(change.sets.get(key, ""))
+            overrides[key] = normalize_config_value(change.sets.get(key, ""))
         else:
-            overrides[key] = plain(value.value or "")
+            overrides[key] = normalize_config_value(value.value or "")
     return overrides
 
 
@@ -279,7 +282,7 @@ def _check_keys_are_writable(change: AlterConfig, current: Mapping[str, ConfigVa
         return
     for key in (*change.sets, *change.deletes):
         value = current.get(key)
-        if value is None and change.owner.kind is ResourceType.TOPIC:
+        if value is None and change.owner.kind is ConfigResourceType.TOPIC:
             raise _invalid_config_error(change, f"{key} is not a topic config")
         if value is not None and value.is_read_only and not _is_dynamic(value):
             raise _invalid_config_error(
@@ -292,7 +295,7 @@ def _is_dynamic(value: ConfigValue) -> bool:
 
     Brokers before 4.4 report the throttle rates as read-only, although they accept changes at any time.
     """
-    return value.source in (ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT) or value.name in RATES
+    return value.source in (ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT) or value.name in RATE_CONFIGS
 
 
 def _invalid_config_error(change: AlterConfig, reason: str) -> RequestError:
@@ -302,11 +305,11 @@ def _invalid_config_error(change: AlterConfig, reason: str) -> RequestError:
     )
 
 
-def refusal_of(change: AlterConfig, answer: ChangeResult) -> RequestError:
+def alter_config_error(change: AlterConfig, answer: ChangeResult) -> RequestError:
     """Convert a failed IncrementalAlterConfigs result into a RequestError."""
     prefix = f"{change.owner.subject_text} not changed"
     message = (
-        f"{prefix}: the value is invalid{words_of(answer)}"
+        f"{prefix}: the value is invalid{broker_message_suffix(answer)}"
         if answer.code == ErrorCode.INVALID_CONFIG
         else None
     )
@@ -318,7 +321,7 @@ def refusal_of(change: AlterConfig, answer: ChangeResult) -> RequestError:
 def _diff_lines(change: AlterConfig, current: Mapping[str, ConfigValue]) -> Iterator[str]:
     """Yield an "old → new" plan line for each changed key."""
     for key, value in _redacted_values(change).items():
-        yield f"{key}   {_format_old_value(change, current.get(key))} → {for_people(key, value)}"
+        yield f"{key}   {_format_old_value(change, current.get(key))} → {humanize_config_value(key, value)}"
     for key in change.deletes:
         inherited = "each broker's own value" if change.owner.name == ALL_BROKERS else "inherited value"
         yield f"{key}   {_format_old_value(change, current.get(key))} → {inherited}"
@@ -330,7 +333,11 @@ def _format_old_value(change: AlterConfig, value: ConfigValue | None) -> str:
     Without a cluster-wide default, each broker may have a different value, so none is shown.
     """
     is_set = value is not None and value.source is change.owner.own_source
-    return "no cluster-wide default" if change.owner.name == ALL_BROKERS and not is_set else shown(value)
+    return (
+        "no cluster-wide default"
+        if change.owner.name == ALL_BROKERS and not is_set
+        else format_config_with_source(value)
+    )
 
 
 def _plan_warnings(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> Iterator[str]:
@@ -357,7 +364,7 @@ def _protected_topic_warnings(change: AlterConfig, patterns: Sequence[str]) -> I
     The protected-topic guard does not check broker-level defaults.
     """
     names = {_topic_config_name(key) for key in (*change.sets, *change.deletes)}
-    is_broker_config = change.owner.kind is ResourceType.BROKER
+    is_broker_config = change.owner.kind is ConfigResourceType.BROKER
     if patterns and is_broker_config and names & {*_RETENTION_KEYS, "cleanup.policy"}:
         topics = ", ".join(patterns)
         yield f"This also applies to protected topics ({topics}) that do not override this config."
@@ -372,7 +379,7 @@ def _retention_warning(key: str, value: str | None) -> str | None:
     if value is None or not (value.isascii() and value.isdigit()) or name not in _RETENTION_KEYS:
         return None
     if name == "retention.ms":
-        return f"Records older than {duration_text(int(value) * factor)} will be permanently deleted."
+        return f"Records older than {format_exact_duration(int(value) * factor)} will be permanently deleted."
     return f"The oldest records beyond {int(value):,} bytes per partition will be permanently deleted."
 
 
@@ -393,7 +400,7 @@ def _retains_at_least_as_much(
 def _is_compact_only(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> bool:
     """Return whether the change targets a topic that is compacted only, so that retention limits delete nothing."""
     policy = (current or {}).get("cleanup.policy")
-    if change.owner.kind is not ResourceType.TOPIC or policy is None:
+    if change.owner.kind is not ConfigResourceType.TOPIC or policy is None:
         return False
     is_changed = "cleanup.policy" in (*change.sets, *change.deletes)
     return not is_changed and "delete" not in (policy.value or "")
@@ -432,15 +439,15 @@ def _inverse_change(change: AlterConfig, current: Mapping[str, ConfigValue] | No
     return AlterConfig(change.owner, sets, tuple(key for key in keys if key not in overrides))
 
 
-def what_text(change: AlterConfig) -> str:
+def describe_config_change(change: AlterConfig) -> str:
     """Summarize a change as `key=value, other deleted`, with secrets hidden."""
     return ", ".join((*_key_value_pairs(change), *(f"{key} deleted" for key in change.deletes)))
 
 
-def done_text(change: AlterConfig) -> str:
+def describe_applied_config_change(change: AlterConfig) -> str:
     """Summarize a change with human-readable durations, such as `retention.ms=5d`."""
-    return what_text(
-        replace(change, sets={key: for_people(key, value) for key, value in change.sets.items()})
+    return describe_config_change(
+        replace(change, sets={key: humanize_config_value(key, value) for key, value in change.sets.items()})
     )
 
 
@@ -451,4 +458,4 @@ def _key_value_pairs(change: AlterConfig) -> list[str]:
 
 def _redacted_values(change: AlterConfig) -> dict[str, str]:
     """Return the new values by key, with secrets hidden."""
-    return {key: hidden(key, value, change.secret_keys) for key, value in change.sets.items()}
+    return {key: mask_secret_config(key, value, change.secret_keys) for key, value in change.sets.items()}

@@ -9,36 +9,36 @@ from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
+    ChangeSubject,
     Confirmation,
     DocumentedChange,
-    Grant,
-    Subject,
+    PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import Evidence, with_sentence
+from ktui.adapters.changes.endings import ChangeEvidence, with_message
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.alter_config import (
     AlterConfig,
     AlterConfigOperation,
-    config_words,
-    done_text,
-    draft_and_way_back,
-    proof_of,
-    refusal_of,
-    steps_of,
-    what_text,
+    alter_config_error,
+    config_command_args,
+    config_proof,
+    config_steps,
+    describe_applied_config_change,
+    describe_config_change,
+    plan_with_undo,
 )
-from ktui.adapters.changes.plan import Draft, Impact, Plan
-from ktui.adapters.changes.shell import ktui_line
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
+from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.changes.spec import parse_configs
-from ktui.adapters.changes.topics.configs import SETTING_FIELDS, ConfigOwner, owners_of
-from ktui.adapters.changes.topics.several import MOST, merged_warnings
+from ktui.adapters.changes.topics.configs import SETTING_FIELDS, ConfigOwner, config_owners_from_field
+from ktui.adapters.changes.topics.several import MAX_BULK_TOPICS, merged_warnings
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.alter_configs import alter_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.client.requests.config_values import ResourceType
+from ktui.adapters.client.requests.config_values import ConfigResourceType
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.typed.fields import Values
 from ktui.frozen import frozen
@@ -56,7 +56,7 @@ class AlterConfigs(Change):
     topics: tuple[AlterConfig, ...]
 
 
-def alter_configs_of(
+def build_config_change(
     owners: Sequence[ConfigOwner], sets: Mapping[str, str], deletes: tuple[str, ...] = ()
 ) -> AlterConfig | AlterConfigs:
     """Return an `AlterConfig` for a single topic or broker, or an `AlterConfigs` for several topics."""
@@ -73,8 +73,8 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         DocumentedChange(
             "change configs of several topics",
             "config set, config delete",
-            Grant(AclOperation.ALTER_CONFIGS, SubjectKind.TOPIC),
-            Grant(AclOperation.DESCRIBE, SubjectKind.TOPIC),
+            PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.TOPIC),
+            PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.TOPIC),
         ),
     )
     done = "changed"
@@ -83,20 +83,24 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
 
     def build_change(self, values: Values) -> AlterConfig | AlterConfigs:  # type: ignore[override]
         """Build the change from field values. A single topic or broker gives an `AlterConfig`."""
-        return alter_configs_of(owners_of(*values["whose"]), parse_configs(values["sets"]), values["deletes"])
+        return build_config_change(
+            config_owners_from_field(*values["whose"]), parse_configs(values["sets"]), values["deletes"]
+        )
 
     def check(self, change: AlterConfigs) -> None:
         """Raise ConfigError unless one valid change applies to an allowed number of topics."""
-        if not 2 <= len(change.topics) <= MOST:
-            raise ConfigError(f"A bulk change requires 2 to {MOST} topics, not {len(change.topics)}.")
+        if not 2 <= len(change.topics) <= MAX_BULK_TOPICS:
+            raise ConfigError(
+                f"A bulk change requires 2 to {MAX_BULK_TOPICS} topics, not {len(change.topics)}."
+            )
         first = change.topics[0]
         for topic in change.topics:
             _SINGLE_OPERATION.check(topic)
-            if topic.owner.kind is not ResourceType.TOPIC or steps_of(topic) != steps_of(first):
+            if topic.owner.kind is not ConfigResourceType.TOPIC or config_steps(topic) != config_steps(first):
                 raise ConfigError("A bulk change must apply only to topics, with the same configs for each.")
 
-    def subject(self, change: AlterConfigs) -> Subject:
-        return Subject.topics(*_topic_names(change.topics))
+    def subject(self, change: AlterConfigs) -> ChangeSubject:
+        return ChangeSubject.topics(*_topic_names(change.topics))
 
     def confirmation(self, change: AlterConfigs) -> Confirmation:
         return YES
@@ -104,27 +108,27 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
     def command_args(self, change: AlterConfigs) -> tuple[str, ...]:
         return _command_args(change.topics, change.topics[0])
 
-    async def plan(self, context: PlanContext, change: AlterConfigs) -> Draft:
-        planned = await asyncio.gather(*(draft_and_way_back(context, topic) for topic in change.topics))
+    async def plan(self, context: PlanContext, change: AlterConfigs) -> PlanDraft:
+        planned = await asyncio.gather(*(plan_with_undo(context, topic) for topic in change.topics))
         drafts = [draft for draft, _ in planned]
         topics = tuple(draft.change for draft in drafts if isinstance(draft.change, AlterConfig))
         names = _topic_names(topics)
-        return Draft(
+        return PlanDraft(
             AlterConfigs(topics),
-            request=f"IncrementalAlterConfigs: {len(topics)} topics, {what_text(topics[0])}",
+            request=f"IncrementalAlterConfigs: {len(topics)} topics, {describe_config_change(topics[0])}",
             undo="; ".join(_undo_commands(topics, [inverse for _, inverse in planned], context.target)),
             facts=tuple(
                 f"{name}   {fact}" for name, draft in zip(names, drafts, strict=True) for fact in draft.facts
             ),
             warnings=tuple(merged_warnings(names, [draft.warnings for draft in drafts])),
-            impact=Impact(
+            impact=TopicImpact(
                 sum(draft.impact.partitions or 0 for draft in drafts if draft.impact is not None),
                 None,
                 is_internal=any(draft.impact is not None and draft.impact.is_internal for draft in drafts),
             ),
         )
 
-    def parameters(self, plan: Plan, change: AlterConfigs) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: AlterConfigs) -> Mapping[str, object]:
         """Return the set and deleted configs for the audit log, with secrets hidden."""
         return _SINGLE_OPERATION.parameters(plan, change.topics[0])
 
@@ -140,7 +144,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
             raise next(iter(errors.values()))
         return results[0]
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: AlterConfigs) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: AlterConfigs) -> ChangeEvidence:
         context.report_sent(plan)
         results, lost = await context.await_response(
             _send_request(context.admin, change, context.timeout_s, validate_only=False)
@@ -149,18 +153,18 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         accepted = [topic for topic in change.topics if topic.owner.name not in errors]
         if not accepted:
             first = next(iter(errors.values()))
-            raise with_sentence(first, f"{first} The other topics were not changed either.")
+            raise with_message(first, f"{first} The other topics were not changed either.")
         if lost is None:
             context.report_waiting("Change accepted. Waiting for the brokers to report it.")
-        proofs = (proof_of(context.admin, topic, is_taken=lost is None) for topic in accepted)
+        proofs = (config_proof(context.admin, topic, is_taken=lost is None) for topic in accepted)
         verified = await asyncio.gather(*map(context.wait_for_proof, proofs))
         unverified = ", ".join(
             topic.owner.name for topic, is_verified in zip(accepted, verified, strict=True) if not is_verified
         )
         done, count = sum(verified), len(change.topics)
-        text = f"Changed {count if done == count else f'{done} of {count}'} topics: {done_text(change.topics[0])}."
+        text = f"Changed {count if done == count else f'{done} of {count}'} topics: {describe_applied_config_change(change.topics[0])}."
         others = (text,) if done and unverified else ()  # "Changed 0" would say that none was.
-        return Evidence(
+        return ChangeEvidence(
             lost,
             not unverified,
             done=text,
@@ -175,7 +179,7 @@ async def _send_request(
     admin: AdminClient, change: AlterConfigs, timeout_s: float, *, validate_only: bool
 ) -> Sequence[ChangeResult]:
     """Send IncrementalAlterConfigs to the controller and return the results in topic order."""
-    resources = {(topic.owner.kind, topic.owner.name): steps_of(topic) for topic in change.topics}
+    resources = {(topic.owner.kind, topic.owner.name): config_steps(topic) for topic in change.topics}
 
     async def send(link: Link) -> Sequence[ChangeResult]:
         response = await alter_configs(link, resources, validate_only=validate_only)
@@ -187,7 +191,7 @@ async def _send_request(
 def _errors_by_topic(change: AlterConfigs, results: Sequence[ChangeResult]) -> dict[str, RequestError]:
     """Return a RequestError for each topic whose change was rejected."""
     return {
-        topic.owner.name: refusal_of(topic, result)
+        topic.owner.name: alter_config_error(topic, result)
         for topic, result in zip(change.topics, results, strict=False)
         if result.code
     }
@@ -199,19 +203,19 @@ def _undo_commands(
     """Yield one undo command for each set of topics that had the same previous values."""
     topics_by_steps: dict[str, list[AlterConfig]] = {}
     for topic, inverse in zip(topics, inverses, strict=True):
-        topics_by_steps.setdefault("" if inverse is None else str(steps_of(inverse)), []).append(
+        topics_by_steps.setdefault("" if inverse is None else str(config_steps(inverse)), []).append(
             inverse or topic
         )
     for steps, group in topics_by_steps.items():
         if steps:
-            yield ktui_line(_command_args(group, group[0]), target)
+            yield format_ktui_command(_command_args(group, group[0]), target)
         else:
             yield f"unknown for {', '.join(_topic_names(group))}, because the current configs cannot be read"
 
 
 def _command_args(topics: Sequence[AlterConfig], change: AlterConfig) -> tuple[str, ...]:
     """Return the `config set` or `config delete` command line that applies `change` to all the topics."""
-    return config_words([word for topic in topics for word in topic.owner.option_args], change)
+    return config_command_args([word for topic in topics for word in topic.owner.option_args], change)
 
 
 def _topic_names(topics: Sequence[AlterConfig]) -> tuple[str, ...]:

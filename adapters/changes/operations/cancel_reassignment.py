@@ -9,35 +9,39 @@ from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
+    ChangeSubject,
     Confirmation,
     DocumentedChange,
-    Grant,
-    Subject,
+    PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import Evidence
-from ktui.adapters.changes.extras import UNKNOWN, Unknown, best_effort, or_none
-from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.endings import ChangeEvidence
+from ktui.adapters.changes.extras import UNKNOWN, Unknown, best_effort, unknown_to_none
+from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.elect_leaders import (
     PARTITIONS,
     PartitionsToElect,
-    partition_words,
-    partitions_there,
+    describe_partitions,
+    partition_args,
 )
-from ktui.adapters.changes.plan import Draft, Plan
-from ktui.adapters.changes.reassignments.move_throttle import brokers_of
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.reassignments.move_throttle import involved_brokers
 from ktui.adapters.changes.reassignments.planner import Replicas
-from ktui.adapters.changes.reassignments.progress import running_moves
-from ktui.adapters.changes.reassignments.throttle import CLEAR, Throttled, look_at
-from ktui.adapters.changes.topic_checks import counted
-from ktui.adapters.changes.topics.warnings import named_brokers
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.changes.reassignments.throttle import (
+    CLEAR_THROTTLE_COMMAND,
+    ThrottleStatus,
+    fetch_throttle_status,
+)
+from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.alter_reassignments import alter_reassignments
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
+from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.typed.fields import Field, Values
 from ktui.frozen import frozen
 
@@ -64,8 +68,8 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
         DocumentedChange(
             "cancel reassignments",
             "partition cancel",
-            Grant(AclOperation.ALTER, SubjectKind.CLUSTER),
-            Grant(AclOperation.DESCRIBE, SubjectKind.TOPIC),
+            PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER),
+            PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.TOPIC),
         ),
     )
     done = "changed"
@@ -91,49 +95,51 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
         if not any(change.partitions.values()):
             raise ConfigError("No partitions were specified, or no reassignment is in progress.")
 
-    def subject(self, change: CancelReassignment) -> Subject:
-        return Subject.topics(*change.partitions)
+    def subject(self, change: CancelReassignment) -> ChangeSubject:
+        return ChangeSubject.topics(*change.partitions)
 
     def confirmation(self, change: CancelReassignment) -> Confirmation:
         return YES
 
     def command_args(self, change: CancelReassignment) -> tuple[str, ...]:
-        return ("partition", "cancel", *partition_words(change.partitions))
+        return ("partition", "cancel", *partition_args(change.partitions))
 
     def kafka_command_args(self, change: CancelReassignment) -> tuple[str, ...]:
         return ("kafka-reassign-partitions.sh", "--cancel", "--reassignment-json-file", "FILE")
 
-    async def plan(self, context: PlanContext, change: CancelReassignment) -> Draft:
-        running = await running_moves(context.admin, context.target.timeout_s)
-        partitions = await partitions_there(context.admin, change.partitions)
+    async def plan(self, context: PlanContext, change: CancelReassignment) -> PlanDraft:
+        running = await fetch_reassignments(context.admin, context.target.timeout_s)
+        partitions = await describe_partitions(context.admin, change.partitions)
         moves = {key: running[key] for key in partitions if key in running}
         if not moves:
-            raise NothingToDo("Nothing to do: none of these partitions is being reassigned.")
-        throttled = await best_effort(look_at(context.admin, ()))
-        involved = brokers_of(moves.values())
+            raise NothingToDoError("Nothing to do: none of these partitions is being reassigned.")
+        throttled = await best_effort(fetch_throttle_status(context.admin, ()))
+        involved = involved_brokers(moves.values())
         chosen = {
             topic: tuple(index for index in indexes if (topic, index) in moves)
             for topic, indexes in change.partitions.items()
         }
         idle_count = len(partitions) - len(moves)
         skipped = (
-            (f"Skipping {counted(idle_count, 'partition')} with no reassignment in progress.",)
+            (f"Skipping {format_count(idle_count, 'partition')} with no reassignment in progress.",)
             if idle_count
             else ()
         )
-        return Draft(
+        return PlanDraft(
             CancelReassignment({topic: indexes for topic, indexes in chosen.items() if indexes}, moves),
-            request=f"AlterPartitionReassignments: cancel for {counted(len(moves), 'partition')}",
+            request=f"AlterPartitionReassignments: cancel for {format_count(len(moves), 'partition')}",
             undo="Start the reassignment again. Data that was already copied will be copied again.",
             facts=tuple(_plan_lines(moves)),
             warnings=(*skipped, *_throttle_warnings(involved, throttled)),
         )
 
-    def parameters(self, plan: Plan, change: CancelReassignment) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: CancelReassignment) -> Mapping[str, object]:
         """Return the affected partitions for the audit log."""
         return {"partitions": {topic: list(indexes) for topic, indexes in change.partitions.items()}}
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: CancelReassignment) -> Evidence:
+    async def apply(
+        self, context: ApplyContext, plan: ChangePlan, change: CancelReassignment
+    ) -> ChangeEvidence:
         context.report_sent(plan)
         results, lost = await _send_request(context, change)
         results = {} if results is None else results
@@ -154,10 +160,10 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             reason = (
                 "the running reassignments cannot be listed"
                 if remaining is UNKNOWN
-                else f"the cluster is still reassigning {counted(len(remaining), 'partition')}"
+                else f"the cluster is still reassigning {format_count(len(remaining), 'partition')}"
             )
             unknown = f"It is unknown whether the reassignments were cancelled: {reason}."
-            return Evidence(
+            return ChangeEvidence(
                 lost,
                 False,
                 unknown=unknown,
@@ -166,20 +172,20 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             )
         completed = not_running if lost is None else await _wait_for_completed_partitions(context, change)
         if completed is None:
-            return Evidence(lost, False, unknown=_UNKNOWN_OUTCOME_MESSAGE)
+            return ChangeEvidence(lost, False, unknown=_UNKNOWN_OUTCOME_MESSAGE)
         if completed:
             notes = (
-                f"The reassignment of {counted(len(completed), 'partition')} had already completed or been "
+                f"The reassignment of {format_count(len(completed), 'partition')} had already completed or been "
                 "cancelled.",
                 *notes,
             )
         count = len(requested) - len(completed) - len(rejected)
         text = (
-            f"Cancelled the reassignment of {counted(count, 'partition')}."
+            f"Cancelled the reassignment of {format_count(count, 'partition')}."
             if count
             else "Nothing was cancelled."
         )
-        return Evidence(lost, True, done=text, is_whole=not rejected, notes=notes)
+        return ChangeEvidence(lost, True, done=text, is_whole=not rejected, notes=notes)
 
 
 async def _send_request(
@@ -189,7 +195,7 @@ async def _send_request(
     moves: dict[str, dict[int, Replicas | None]] = {
         topic: dict.fromkeys(indexes) for topic, indexes in change.partitions.items()
     }
-    timeout_s = context.timeout_s * SERVER_SHARE
+    timeout_s = context.timeout_s * SERVER_TIMEOUT_FRACTION
     return await context.await_response(
         context.admin.client.on_controller(
             lambda link: alter_reassignments(link, moves, timeout_s=timeout_s), context.timeout_s
@@ -211,7 +217,7 @@ async def _wait_for_completed_partitions(
     """
 
     async def poll() -> set[TopicPartition] | None:
-        return or_none(await best_effort(_completed_partitions(context.admin, change)))
+        return unknown_to_none(await best_effort(_completed_partitions(context.admin, change)))
 
     return await context.patience.poll_until(poll, lambda found: found is not None)
 
@@ -236,19 +242,19 @@ async def _still_reassigning(
     context: ApplyContext, requested: set[TopicPartition]
 ) -> set[TopicPartition] | Unknown:
     """Return the requested partitions that are still being reassigned, or UNKNOWN if they cannot be listed."""
-    running = await best_effort(running_moves(context.admin, context.timeout_s))
+    running = await best_effort(fetch_reassignments(context.admin, context.timeout_s))
     return UNKNOWN if running is UNKNOWN else requested & running.keys()
 
 
-def _throttle_warnings(involved: Collection[int], throttles: Throttled | Unknown) -> Iterator[str]:
+def _throttle_warnings(involved: Collection[int], throttles: ThrottleStatus | Unknown) -> Iterator[str]:
     """Warn that a throttle on the involved brokers stays in place after the cancellation."""
     if throttles is UNKNOWN:
-        yield f"It is unknown whether the brokers are throttled. Any throttle stays in place until you run: {CLEAR}"
+        yield f"It is unknown whether the brokers are throttled. Any throttle stays in place until you run: {CLEAR_THROTTLE_COMMAND}"
     elif throttled := sorted(throttles.brokers.keys() & involved):
-        brokers = named_brokers(throttled).capitalize()
+        brokers = brokers_with_verb(throttled).capitalize()
         yield (
             f"{brokers} throttled. Unless a ktui process is waiting for this reassignment, the throttle stays in "
-            f"place until you run: {CLEAR}"
+            f"place until you run: {CLEAR_THROTTLE_COMMAND}"
         )
 
 

@@ -9,25 +9,29 @@ from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
+    ChangeSubject,
     Confirmation,
     DocumentedChange,
-    Grant,
-    Subject,
+    PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import Evidence, Proof
+from ktui.adapters.changes.endings import ChangeEvidence, Proof
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Plan
-from ktui.adapters.changes.reassignments.progress import running_moves
-from ktui.adapters.changes.reassignments.throttle import Throttled, look_at, take_off
-from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.changes.reassignments.throttle import (
+    ThrottleStatus,
+    clear_throttles,
+    fetch_throttle_status,
+)
+from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import (
-    ConnectionBroke,
+    ConnectionLostError,
     NoResponseError,
-    NothingToDo,
+    NothingToDoError,
     ProtocolError,
     RequestError,
 )
@@ -56,16 +60,16 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
         DocumentedChange(
             "remove a throttle",
             "partition reassignments --clear-throttle",
-            Grant(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER),
-            Grant(AclOperation.ALTER_CONFIGS, SubjectKind.TOPIC),
+            PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER),
+            PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.TOPIC),
         ),
     )
     done = "changed"
     reads_snapshot = True
     action = "Remove"
 
-    def subject(self, change: ClearThrottle) -> Subject:
-        return Subject(SubjectKind.CLUSTER)
+    def subject(self, change: ClearThrottle) -> ChangeSubject:
+        return ChangeSubject(SubjectKind.CLUSTER)
 
     def confirmation(self, change: ClearThrottle) -> Confirmation:
         return YES
@@ -73,9 +77,11 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
     def command_args(self, change: ClearThrottle) -> tuple[str, ...]:
         return ("partition", "reassignments", "--clear-throttle")
 
-    async def plan(self, context: PlanContext, change: ClearThrottle) -> Draft:
+    async def plan(self, context: PlanContext, change: ClearThrottle) -> PlanDraft:
         topics = change.topics or tuple(topic.name for topic in context.snapshot.topics)
-        throttles = await look_at(context.admin, topics, [broker.id for broker in context.snapshot.brokers])
+        throttles = await fetch_throttle_status(
+            context.admin, topics, [broker.id for broker in context.snapshot.brokers]
+        )
         unchecked = tuple(_unchecked_broker_messages(throttles))
         if not throttles.is_on:
             if throttles.missing_right is not None:
@@ -86,15 +92,15 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
                         ("Nothing was changed: none of the brokers that responded is throttled.", *unchecked)
                     )
                 )
-            raise NothingToDo("Nothing to do: no broker is throttled.")
-        running = await best_effort(running_moves(context.admin, context.target.timeout_s))
+            raise NothingToDoError("Nothing to do: no broker is throttled.")
+        running = await best_effort(fetch_reassignments(context.admin, context.target.timeout_s))
         warning = (
             "Could not list the running reassignments. Any running reassignment will continue unthrottled."
             if running is UNKNOWN
-            else f"The reassignment of {counted(len(running), 'partition')} is still running and will continue "
+            else f"The reassignment of {format_count(len(running), 'partition')} is still running and will continue "
             "unthrottled."
         )
-        return Draft(
+        return PlanDraft(
             ClearThrottle(throttles.topics, tuple(sorted(throttles.brokers)), unchecked),
             request="IncrementalAlterConfigs: delete the throttle configs",
             undo="Set the same rates again.",
@@ -103,21 +109,21 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
             warnings=(warning,) if running is UNKNOWN or running else (),
         )
 
-    def parameters(self, plan: Plan, change: ClearThrottle) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: ClearThrottle) -> Mapping[str, object]:
         """Return the throttled brokers and topics for the audit log."""
         return {"brokers": list(change.brokers), "topics": list(change.topics)}
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: ClearThrottle) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: ClearThrottle) -> ChangeEvidence:
         context.report_sent(plan)
-        failed = await take_off(context.admin, change.brokers, change.topics, context.timeout_s)
+        failed = await clear_throttles(context.admin, change.brokers, change.topics, context.timeout_s)
         lost = None
-        if any(isinstance(error, (ConnectionBroke, ProtocolError)) for error in failed.values()):
+        if any(isinstance(error, (ConnectionLostError, ProtocolError)) for error in failed.values()):
             lost = "A response was lost."
             if not await context.wait_for_proof(
                 Proof(True, partial(_is_throttle_removed, context.admin, change, set(failed)))
             ):
                 names = ", ".join(owner.text for owner in failed)
-                return Evidence(
+                return ChangeEvidence(
                     lost, False, unknown=f"It is unknown whether the throttle was removed from {names}."
                 )
             failed = {}
@@ -129,17 +135,19 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
             text = f"Removed the throttle, except from {'; '.join(failures)}."
         elif change.unseen:
             text = "Removed the throttle from the brokers that responded."
-        return Evidence(lost, True, done=text, is_whole=not (failed or change.unseen), notes=change.unseen)
+        return ChangeEvidence(
+            lost, True, done=text, is_whole=not (failed or change.unseen), notes=change.unseen
+        )
 
 
 async def _is_throttle_removed(admin: AdminClient, change: ClearThrottle, owners: set[ConfigOwner]) -> bool:
     """Return whether all brokers responded and none of the given brokers or topics is throttled."""
-    throttles = await look_at(admin, change.topics)
+    throttles = await fetch_throttle_status(admin, change.topics)
     throttled = {*map(ConfigOwner.broker, throttles.brokers), *map(ConfigOwner.topic, throttles.topics)}
     return not throttles.unread and owners.isdisjoint(throttled)
 
 
-def _plan_lines(throttles: Throttled) -> Iterator[str]:
+def _plan_lines(throttles: ThrottleStatus) -> Iterator[str]:
     """Yield a line for each broker and topic whose throttle will be removed."""
     for broker, rate in sorted(throttles.brokers.items()):
         rate_text = "unknown rate" if rate is None else f"{rate:,} bytes per second"
@@ -154,7 +162,7 @@ def _plan_lines(throttles: Throttled) -> Iterator[str]:
         yield f"topic {topic}   throttled replicas → none{note}"
 
 
-def _unchecked_broker_messages(throttles: Throttled) -> Iterator[str]:
+def _unchecked_broker_messages(throttles: ThrottleStatus) -> Iterator[str]:
     """Yield a message for each broker whose throttle could not be read."""
     for broker in throttles.down:
         yield f"Broker {broker} is down and may still be throttled."

@@ -7,44 +7,48 @@ from collections.abc import Collection, Iterator, Sequence
 from ktui.adapters.acls.hosts import supports_cidr
 from ktui.adapters.acls.model import ANY_HOST, AclEntry
 from ktui.adapters.acls.requests.acls import create_acls
-from ktui.adapters.changes.acls.idle_rules import idle_warnings
-from ktui.adapters.changes.acls.rule_fields import rule_words
+from ktui.adapters.changes.acls.idle_rules import ineffective_acl_warnings
+from ktui.adapters.changes.acls.rule_fields import acl_command_args
 from ktui.adapters.changes.acls.rules import (
+    acl_diff_lines,
     denial_warnings,
-    first_of_resource,
-    kafka_rule_words,
-    principals,
-    rules_now,
-    texts,
+    distinct_principals,
+    fetch_current_acls,
+    kafka_acl_args,
+    uncovered_resources,
 )
-from ktui.adapters.changes.acls.rules_operation import RulesChange, RulesOperation
+from ktui.adapters.changes.acls.rules_operation import AclChange, AclChangeOperation
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, Grant, SubjectKind
+from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.plan import Draft
-from ktui.adapters.changes.shell import ktui_line
-from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.api_versions import METADATA_VERSION, api_versions
-from ktui.adapters.common.errors import NothingToDo
-from ktui.adapters.polling.releases import metadata_version_text, release_of
+from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.polling.releases import infer_release, metadata_version_text
 from ktui.frozen import frozen
 
 
 @frozen
-class CreateAcls(RulesChange):
+class CreateAcls(AclChange):
     """A request to create ACLs. Planning drops the entries that already exist."""
 
 
-class CreateAclsOperation(RulesOperation[CreateAcls]):
+class CreateAclsOperation(AclChangeOperation[CreateAcls]):
     """The operation that creates the requested ACLs that do not exist yet."""
 
     name = "create-acls"
     change = CreateAcls
-    uses = (DocumentedChange("create ACLs", "acl create", Grant(AclOperation.ALTER, SubjectKind.CLUSTER)),)
+    uses = (
+        DocumentedChange(
+            "create ACLs", "acl create", PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER)
+        ),
+    )
     done = "given ACLs"
     did = "created"
     unseen = "The ACLs were accepted, but the queried broker does not report them yet."
@@ -53,30 +57,30 @@ class CreateAclsOperation(RulesOperation[CreateAcls]):
         return YES
 
     def command_args(self, change: CreateAcls) -> tuple[str, ...]:
-        return ("acl", "create", *rule_words(change.asked or change.entries)[0])
+        return ("acl", "create", *acl_command_args(change.asked or change.entries)[0])
 
     def kafka_command_args(self, change: CreateAcls) -> tuple[str, ...]:
-        args = kafka_rule_words(change.asked or change.entries)
+        args = kafka_acl_args(change.asked or change.entries)
         return ("kafka-acls.sh", "--add", *args) if args else ()
 
-    async def plan(self, context: PlanContext, change: CreateAcls) -> Draft:
-        existing = await rules_now(context.admin)
+    async def plan(self, context: PlanContext, change: CreateAcls) -> PlanDraft:
+        existing = await fetch_current_acls(context.admin)
         new = tuple(entry for entry in dict.fromkeys(change.entries) if entry not in existing)
         if not new:
-            raise NothingToDo("Nothing was changed: these ACLs already exist.")
+            raise NothingToDoError("Nothing was changed: these ACLs already exist.")
         names_hosts = any(entry.host != ANY_HOST for entry in new)
         has_cidr = await _supports_cidr(context.admin) if names_hosts else None
         undo = "; ".join(
-            ktui_line(("acl", "delete", *args, "--confirm", principal), context.target)
-            for principal in principals(new)
-            for args in rule_words(entry for entry in new if entry.principal == principal)
+            format_ktui_command(("acl", "delete", *args, "--confirm", principal), context.target)
+            for principal in distinct_principals(new)
+            for args in acl_command_args(entry for entry in new if entry.principal == principal)
         )
-        return Draft(
+        return PlanDraft(
             CreateAcls(new, change.entries),
-            request=f"CreateAcls: {counted(len(new), 'ACL')}",
+            request=f"CreateAcls: {format_count(len(new), 'ACL')}",
             undo=undo,
             warnings=tuple(_plan_warnings(new, existing, has_cidr)),
-            facts=texts(new, "+"),
+            facts=acl_diff_lines(new, "+"),
         )
 
     async def send(self, link: Link, entries: Sequence[AclEntry]) -> Sequence[object]:
@@ -93,15 +97,17 @@ async def _supports_cidr(admin: AdminClient) -> bool | None:
     if versions is UNKNOWN:
         return None
     level = versions.finalized_features.get(METADATA_VERSION)
-    return supports_cidr(metadata_version_text(level) if level else None, [release_of(versions.ranges)])
+    return supports_cidr(metadata_version_text(level) if level else None, [infer_release(versions.ranges)])
 
 
 def _plan_warnings(
     new: Sequence[AclEntry], existing: Sequence[AclEntry], has_cidr: bool | None
 ) -> Iterator[str]:
     """Yield warnings about ACLs that have no effect, are the first on their resource, or deny access."""
-    yield from dict.fromkeys(warning for entry in new for warning in idle_warnings(entry, has_cidr=has_cidr))
-    if resources := [*first_of_resource(new, existing)]:
+    yield from dict.fromkeys(
+        warning for entry in new for warning in ineffective_acl_warnings(entry, has_cidr=has_cidr)
+    )
+    if resources := [*uncovered_resources(new, existing)]:
         first = "This is the first ACL" if len(resources) == 1 else "These are the first ACLs"
         yield (
             f"{first} on {', '.join(resources)}. Clients that rely on allow.everyone.if.no.acl.found will "

@@ -7,19 +7,19 @@ from dataclasses import replace
 from typing import Any
 
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
-from ktui.adapters.changes.connectors.configured import has_values, refuse_invalid
+from ktui.adapters.changes.connectors.configured import connector_config_proof, validate_connector_config
 from ktui.adapters.changes.connectors.connector_operation import (
     CONNECTOR,
     ConnectorChange,
-    refuse_other_cluster,
+    check_worker_cluster,
 )
 from ktui.adapters.changes.connectors.running_operation import RunningOperation
 from ktui.adapters.changes.endings import Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
-from ktui.adapters.changes.plan import Draft, Plan
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.connectors.config_file import read_config, read_initial_state
-from ktui.adapters.connectors.configuration import Values
+from ktui.adapters.connectors.configuration import ConfigSecrets
 from ktui.adapters.connectors.worker import NOT_FOUND
 from ktui.adapters.typed.fields import Field
 from ktui.frozen import frozen
@@ -29,7 +29,7 @@ from ktui.frozen import frozen
 class CreateConnector(ConnectorChange):
     """A request to create a connector with the configuration in `values`."""
 
-    values: Values
+    values: ConfigSecrets
     file: str = "FILE"
     """The file that the configuration was read from, shown in the equivalent command."""
     initial_state: str | None = None
@@ -59,17 +59,17 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
     def command_args(self, change: CreateConnector) -> tuple[str, ...]:
         return ("connector", self.verb, change.connector, change.file, *change.worker.words)
 
-    async def plan(self, context: PlanContext, change: CreateConnector) -> Draft:
+    async def plan(self, context: PlanContext, change: CreateConnector) -> PlanDraft:
         worker, prefix = change.worker, f"{change.connector} was not created"
-        await refuse_other_cluster(worker, context.identity.cluster_id)
+        await check_worker_cluster(worker, context.identity.cluster_id)
         await _check_name_is_free(change)
         configuration = await worker.declared_passwords(change.values)
         values = configuration.resolve_masked(change.values)
-        await refuse_invalid(worker, change.connector, values, prefix)
+        await validate_connector_config(worker, change.connector, values, prefix)
         initial_state = (
             () if change.initial_state is None else (f"initial state: {change.initial_state.lower()}",)
         )
-        return Draft(
+        return PlanDraft(
             replace(change, values=values),
             request="POST /connectors",
             receiver=f"{worker.url}, which forwards the request to the leader worker",
@@ -80,7 +80,7 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
             ),
         )
 
-    async def send(self, context: ApplyContext, plan: Plan, change: CreateConnector) -> str | None:
+    async def send(self, context: ApplyContext, plan: ChangePlan, change: CreateConnector) -> str | None:
         """Ask the worker to create the connector. Return the reason if the response was lost, or None."""
         context.report_sent(plan)
         _, lost = await context.await_response(
@@ -88,9 +88,9 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
         )
         return lost
 
-    def proof(self, change: CreateConnector) -> Proof[Values]:
+    def proof(self, change: CreateConnector) -> Proof[ConfigSecrets]:
         """Return a `Proof` that the connector exists with the requested configuration."""
-        return has_values(change, change.values)
+        return connector_config_proof(change, change.values)
 
 
 async def _check_name_is_free(change: CreateConnector) -> None:

@@ -4,36 +4,41 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ktui.adapters.changes.admin import AdminClient, Defaults, Identity
-from ktui.adapters.changes.change import DocumentedChange, Grant, Subject, SubjectKind
-from ktui.adapters.changes.endings import Evidence
-from ktui.adapters.changes.extras import best_effort, or_none
+from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
+from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.endings import ChangeEvidence
+from ktui.adapters.changes.extras import best_effort, unknown_to_none
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Impact, Plan
-from ktui.adapters.changes.sentences import LACKS_RIGHT, refusal_error, words_of
-from ktui.adapters.changes.shell import create_words, ktui_line, shape_words
-from ktui.adapters.changes.spec import CreateTopic, check_create, create_faults, format_assignment
-from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
+from ktui.adapters.changes.sentences import AUTHORIZATION_ERROR_CODES, broker_message_suffix, refusal_error
+from ktui.adapters.changes.shell import create_topic_args, format_ktui_command, topic_spec_args
+from ktui.adapters.changes.spec import (
+    CreateTopic,
+    create_topic_errors,
+    format_assignment,
+    validate_create_topic,
+)
+from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.create_fields import (
     CREATE_FIELDS,
-    cluster_faults,
-    collision_in,
-    topic_asked,
+    cluster_field_errors,
+    find_name_collision,
+    topic_from_values,
 )
 from ktui.adapters.changes.topics.warnings import (
-    asked_min_isr,
-    asked_replication_factor,
+    brokers_with_verb,
     create_warnings,
+    effective_new_min_isr,
+    effective_replication_factor,
     missing_brokers,
-    named_brokers,
     replica_brokers,
 )
-from ktui.adapters.changes.watch import Created, watch_created
+from ktui.adapters.changes.watch import CreationStatus, wait_for_creation
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.cluster.min_isr import is_strict
+from ktui.adapters.cluster.min_isr import has_strict_min_isr
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 from ktui.adapters.typed.fields import Values
@@ -48,7 +53,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
         DocumentedChange(
             "create a topic",
             "topic create",
-            Grant(AclOperation.CREATE, SubjectKind.TOPIC, or_on_cluster=True),
+            PermissionTemplate(AclOperation.CREATE, SubjectKind.TOPIC, or_on_cluster=True),
         ),
     )
     done = "created"
@@ -57,49 +62,54 @@ class CreateTopicOperation(Operation[CreateTopic]):
     can_be_tried = True
 
     def build_change(self, values: Values) -> CreateTopic:
-        return topic_asked(values)
+        return topic_from_values(values)
 
     def field_errors(self, snapshot: ClusterSnapshot, change: CreateTopic) -> Mapping[str, str]:
         """Return the form's error messages by field, using what is already known about the cluster."""
-        return {**dict(cluster_faults(snapshot, change)), **create_faults(change)}
+        return {**dict(cluster_field_errors(snapshot, change)), **create_topic_errors(change)}
 
     def check(self, change: CreateTopic) -> None:
         """Raise ConfigError if the requested name or settings are invalid."""
-        check_create(change)
+        validate_create_topic(change)
 
-    def subject(self, change: CreateTopic) -> Subject:
-        return Subject.topics(change.name)
+    def subject(self, change: CreateTopic) -> ChangeSubject:
+        return ChangeSubject.topics(change.name)
 
     def command_args(self, change: CreateTopic) -> tuple[str, ...]:
-        return create_words(change)
+        return create_topic_args(change)
 
     def kafka_command_args(self, change: CreateTopic) -> tuple[str, ...]:
-        return ("kafka-topics.sh", "--create", "--topic", change.name, *shape_words(change))
+        return ("kafka-topics.sh", "--create", "--topic", change.name, *topic_spec_args(change))
 
-    async def plan(self, context: PlanContext, change: CreateTopic) -> Draft:
+    async def plan(self, context: PlanContext, change: CreateTopic) -> PlanDraft:
         await self.recheck(context.admin, change)
-        collision = collision_in(context.snapshot, change.name)
+        collision = find_name_collision(context.snapshot, change.name)
         if collision is not None:
             raise RequestError(ErrorCode.INVALID_TOPIC_EXCEPTION, "INVALID_TOPIC_EXCEPTION", collision)
         _check_assigned_brokers_are_up(change, context.identity)
-        defaults = or_none(await best_effort(context.admin.defaults())) or Defaults()
+        defaults = unknown_to_none(await best_effort(context.admin.defaults())) or TopicDefaults()
         partitions = len(change.assignment) if change.assignment is not None else change.partitions
-        delete = ktui_line(("topic", "delete", change.name, "--confirm", change.name), context.target)
-        return Draft(
+        delete = format_ktui_command(
+            ("topic", "delete", change.name, "--confirm", change.name), context.target
+        )
+        return PlanDraft(
             change,
             request=f"CreateTopics: {_describe_request(change, defaults)}",
             undo=f"Delete the topic: {delete}",
             warnings=create_warnings(
-                change, defaults, context.identity.brokers, is_strict=is_strict(context.identity.release)
+                change,
+                defaults,
+                context.identity.brokers,
+                is_strict=has_strict_min_isr(context.identity.release),
             ),
-            impact=Impact(
+            impact=TopicImpact(
                 partitions if partitions is not None else defaults.partitions,
-                asked_replication_factor(change, defaults),
-                min_isr=asked_min_isr(change, defaults),
+                effective_replication_factor(change, defaults),
+                min_isr=effective_new_min_isr(change, defaults),
             ),
         )
 
-    def parameters(self, plan: Plan, change: CreateTopic) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: CreateTopic) -> Mapping[str, object]:
         """Return the requested topic settings for the audit log."""
         return {
             "partitions": change.partitions,
@@ -131,11 +141,13 @@ class CreateTopicOperation(Operation[CreateTopic]):
         """Return the message for a successful dry run, with the partition count and replication factor if known."""
         count, factor = answer.partitions, answer.replication_factor
         shape = (
-            f" with {counted(count, 'partition')} and replication factor {factor}" if count and factor else ""
+            f" with {format_count(count, 'partition')} and replication factor {factor}"
+            if count and factor
+            else ""
         )
         return f"{change.name} can be created{shape}. Nothing was created."
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: CreateTopic) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: CreateTopic) -> ChangeEvidence:
         context.report_sent(plan)
         result, lost = await context.await_result(
             context.admin.create(change, validate_only=False, timeout_s=context.timeout_s)
@@ -147,11 +159,11 @@ class CreateTopicOperation(Operation[CreateTopic]):
         expected = partitions or (len(change.assignment) if change.assignment else change.partitions)
         if lost is None:
             context.report_waiting("Topic created. Waiting for every partition to have a leader.")
-        observed = await watch_created(context.admin, change.name, topic_id, expected, context.patience)
+        observed = await wait_for_creation(context.admin, change.name, topic_id, expected, context.patience)
         return _build_evidence(change, observed, lost, context.patience.wait_s)
 
 
-def _check_assigned_brokers_are_up(change: CreateTopic, identity: Identity) -> None:
+def _check_assigned_brokers_are_up(change: CreateTopic, identity: ClusterInfo) -> None:
     """Raise RequestError if a manual assignment in ZooKeeper mode names a broker that is not up.
 
     In that mode the controller accepts any broker ID, and the resulting topic can never be deleted.
@@ -162,15 +174,15 @@ def _check_assigned_brokers_are_up(change: CreateTopic, identity: Identity) -> N
     if unknown:
         text = (
             f"{change.name} was not created: every broker in the replica assignment must be up, and "
-            f"{named_brokers(unknown)} not."
+            f"{brokers_with_verb(unknown)} not."
         )
         raise RequestError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, "INVALID_REPLICA_ASSIGNMENT", text)
 
 
-def _describe_request(change: CreateTopic, defaults: Defaults) -> str:
+def _describe_request(change: CreateTopic, defaults: TopicDefaults) -> str:
     """Summarize the requested name, partition count, replication factor and configs for the plan."""
     if change.assignment is not None:
-        return f"{change.name}, {counted(len(change.assignment), 'partition')} with a manual assignment"
+        return f"{change.name}, {format_count(len(change.assignment), 'partition')} with a manual assignment"
     numbers = (
         ("partitions", change.partitions, defaults.partitions),
         ("replication factor", change.replication_factor, defaults.replication_factor),
@@ -183,7 +195,9 @@ def _describe_request(change: CreateTopic, defaults: Defaults) -> str:
     return ", ".join(parts)
 
 
-def _build_evidence(change: CreateTopic, observed: Created, lost: str | None, waited_s: float) -> Evidence:
+def _build_evidence(
+    change: CreateTopic, observed: CreationStatus, lost: str | None, waited_s: float
+) -> ChangeEvidence:
     """Return the evidence of whether the topic was created as requested."""
     topic, name = observed.topic, change.name
     reason = observed.reason if observed.is_hidden else f"the topic did not appear within {waited_s:.0f}s"
@@ -191,7 +205,7 @@ def _build_evidence(change: CreateTopic, observed: Created, lost: str | None, wa
     if topic is not None:
         reason = "the topic exists, but without the requested partitions and replicas"
         factor = len(topic.partitions[0].replicas) if topic.partitions else 0
-        shape = f"{counted(len(topic.partitions), 'partition')}, replication factor {factor}"
+        shape = f"{format_count(len(topic.partitions), 'partition')}, replication factor {factor}"
     return observed.evidence(
         lost,
         topic is not None and _matches_request(topic, change),
@@ -219,9 +233,9 @@ def _request_error(change: CreateTopic, result: ChangeResult) -> RequestError:
 
 def _error_message(change: CreateTopic, result: ChangeResult) -> str | None:
     """Return a specific message for a CreateTopics error code, or None if there is none."""
-    name, detail = change.name, words_of(result)
+    name, detail = change.name, broker_message_suffix(result)
     match result.code:
-        case c if c in LACKS_RIGHT:
+        case c if c in AUTHORIZATION_ERROR_CODES:
             return (
                 f"Not authorized: creating {name} requires Create on the topic or on the cluster. Nothing was "
                 "created."

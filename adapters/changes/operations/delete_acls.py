@@ -6,21 +6,21 @@ from collections.abc import Collection, Iterator, Sequence
 
 from ktui.adapters.acls.model import AclEntry, Permission
 from ktui.adapters.acls.requests.acls import delete_acls
-from ktui.adapters.changes.acls.rule_fields import rule_words
+from ktui.adapters.changes.acls.rule_fields import acl_command_args
 from ktui.adapters.changes.acls.rules import (
-    first_of_resource,
-    kafka_rule_words,
-    principals,
-    rules_now,
-    texts,
+    acl_diff_lines,
+    distinct_principals,
+    fetch_current_acls,
+    kafka_acl_args,
+    uncovered_resources,
 )
-from ktui.adapters.changes.acls.rules_operation import RulesChange, RulesOperation
+from ktui.adapters.changes.acls.rules_operation import AclChange, AclChangeOperation
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import Confirmation, DocumentedChange, Grant, SubjectKind
+from ktui.adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.plan import Draft
-from ktui.adapters.changes.shell import ktui_line
-from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import RequestError
@@ -28,55 +28,61 @@ from ktui.frozen import frozen
 
 
 @frozen
-class DeleteAcls(RulesChange):
+class DeleteAcls(AclChange):
     """A request to delete exactly these ACLs. Planning drops the entries that do not exist."""
 
 
-class DeleteAclsOperation(RulesOperation[DeleteAcls]):
+class DeleteAclsOperation(AclChangeOperation[DeleteAcls]):
     """The operation that deletes ACLs by exact match."""
 
     name = "delete-acls"
     change = DeleteAcls
-    uses = (DocumentedChange("delete ACLs", "acl delete", Grant(AclOperation.ALTER, SubjectKind.CLUSTER)),)
+    uses = (
+        DocumentedChange(
+            "delete ACLs", "acl delete", PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER)
+        ),
+    )
     typed_again = ("PRINCIPAL", "Confirm without a prompt by repeating the principal.")
     done = "changed"
     did = "deleted"
     unseen = "The deletion was accepted, but the queried broker still reports the ACLs."
 
     def confirmation(self, change: DeleteAcls) -> Confirmation:
-        names = principals(change.entries)
+        names = distinct_principals(change.entries)
         if len(names) == 1:
             return Confirmation.name(names[0])
-        return Confirmation.phrase(f"delete {counted(len(change.entries), 'rule')}")
+        return Confirmation.phrase(f"delete {format_count(len(change.entries), 'rule')}")
 
     def command_args(self, change: DeleteAcls) -> tuple[str, ...]:
         confirmed = ("--confirm", self.confirmation(change).expected)
-        return ("acl", "delete", *rule_words(change.asked or change.entries)[0], *confirmed)
+        return ("acl", "delete", *acl_command_args(change.asked or change.entries)[0], *confirmed)
 
     def kafka_command_args(self, change: DeleteAcls) -> tuple[str, ...]:
-        args = kafka_rule_words(change.asked or change.entries)
+        args = kafka_acl_args(change.asked or change.entries)
         return ("kafka-acls.sh", "--remove", *args) if args else ()
 
-    async def plan(self, context: PlanContext, change: DeleteAcls) -> Draft:
-        existing = await rules_now(context.admin)
+    async def plan(self, context: PlanContext, change: DeleteAcls) -> PlanDraft:
+        existing = await fetch_current_acls(context.admin)
         found = tuple(entry for entry in dict.fromkeys(change.entries) if entry in existing)
         if not found:
             _check_acls_exist(change, existing)
         missing = (
             f"This ACL does not exist: {entry.text}." for entry in change.entries if entry not in existing
         )
-        undo = "; ".join(ktui_line(("acl", "create", *args), context.target) for args in rule_words(found))
-        return Draft(
+        undo = "; ".join(
+            format_ktui_command(("acl", "create", *args), context.target) for args in acl_command_args(found)
+        )
+        return PlanDraft(
             DeleteAcls(found, change.entries),
-            request=f"DeleteAcls: {counted(len(found), 'ACL')}",
+            request=f"DeleteAcls: {format_count(len(found), 'ACL')}",
             undo=undo,
             warnings=(*missing, *_plan_warnings(found, existing)),
-            facts=texts(found, "-"),
+            facts=acl_diff_lines(found, "-"),
         )
 
     async def recheck(self, admin: AdminClient, change: DeleteAcls) -> None:
         """Raise RequestError if any of the ACLs no longer exists."""
-        _check_acls_exist(change, await rules_now(admin))
+        _check_acls_exist(change, await fetch_current_acls(admin))
 
     async def send(self, link: Link, entries: Sequence[AclEntry]) -> Sequence[object]:
         return await delete_acls(link, entries)
@@ -96,7 +102,7 @@ def _check_acls_exist(change: DeleteAcls, existing: Sequence[AclEntry]) -> None:
 def _plan_warnings(entries: Sequence[AclEntry], existing: Sequence[AclEntry]) -> Iterator[str]:
     """Warn about resources that will be left without ACLs, and about deleting Deny ACLs."""
     remaining = [entry for entry in existing if entry not in entries]
-    if resources := ", ".join(first_of_resource(entries, remaining)):
+    if resources := ", ".join(uncovered_resources(entries, remaining)):
         yield (
             f"No ACLs will remain on {resources}. Depending on allow.everyone.if.no.acl.found, either "
             "everyone or only super users will have access."

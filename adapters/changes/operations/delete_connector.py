@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ktui.adapters.changes.change import DocumentedChange
 from ktui.adapters.changes.connectors.connector_operation import (
-    NAME_AGAIN,
+    CONFIRM_BY_NAME,
     ConnectorChange,
     ConnectorOperation,
 )
@@ -25,7 +25,7 @@ class DeleteConnectorOperation(ConnectorOperation[DeleteConnector]):
     uses = (DocumentedChange("delete a connector", "connector delete"),)
     done = "deleted"
     verb = "delete"
-    typed_again = NAME_AGAIN
+    typed_again = CONFIRM_BY_NAME
     request = ("DELETE", "")
     no_undo = (
         "not possible. The configuration is deleted, but the offsets are kept: a new connector with the same "

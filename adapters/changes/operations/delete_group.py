@@ -7,21 +7,28 @@ from dataclasses import replace
 from functools import partial
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import Change, Confirmation, DocumentedChange, Grant, Subject, SubjectKind
-from ktui.adapters.changes.endings import Evidence, Proof
+from ktui.adapters.changes.change import (
+    Change,
+    ChangeSubject,
+    Confirmation,
+    DocumentedChange,
+    PermissionTemplate,
+    SubjectKind,
+)
+from ktui.adapters.changes.endings import ChangeEvidence, Proof
 from ktui.adapters.changes.groups.coordinators import (
-    LIVE,
-    GroupThere,
+    ACTIVE_GROUP_CODES,
+    CurrentGroup,
     change_group,
     find_group,
-    group_there,
-    may_have_more,
-    refuse_live,
+    may_have_hidden_offsets,
+    reject_active_group,
+    require_group,
 )
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Plan
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.sentences import refusal_error
-from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -49,15 +56,17 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
     change = DeleteGroup
     uses = (
         DocumentedChange(
-            "delete a consumer group", "group delete", Grant(AclOperation.DELETE, SubjectKind.GROUP)
+            "delete a consumer group",
+            "group delete",
+            PermissionTemplate(AclOperation.DELETE, SubjectKind.GROUP),
         ),
     )
     fields = (Field("group", "Group", metavar="GROUP", is_needed=True, is_here=True),)
     typed_again = ("NAME", "Confirm without a prompt by repeating the group name.")
     done = "deleted"
 
-    def subject(self, change: DeleteGroup) -> Subject:
-        return Subject(SubjectKind.GROUP, (change.group,))
+    def subject(self, change: DeleteGroup) -> ChangeSubject:
+        return ChangeSubject(SubjectKind.GROUP, (change.group,))
 
     def topics(self, change: DeleteGroup) -> Collection[str]:
         """Return the topics on which the group has committed offsets."""
@@ -72,18 +81,16 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
     def kafka_command_args(self, change: DeleteGroup) -> tuple[str, ...]:
         return ("kafka-consumer-groups.sh", "--delete", "--group", change.group)
 
-    async def plan(self, context: PlanContext, change: DeleteGroup) -> Draft:
-        state = await group_there(context.admin, change.group)
-        refuse_live(state, f"{change.group} was not deleted")
+    async def plan(self, context: PlanContext, change: DeleteGroup) -> PlanDraft:
+        state = await require_group(context.admin, change.group)
+        reject_active_group(state, f"{change.group} was not deleted")
         topics = _committed_topics(state)
-        summary = (
-            f"{counted(len(state.offsets), 'offset')} on {counted(len(topics), 'topic')} will be deleted"
-        )
+        summary = f"{format_count(len(state.offsets), 'offset')} on {format_count(len(topics), 'topic')} will be deleted"
         if state.unseen is not None:
             summary = f"Cannot list all the offsets that will be deleted: {state.unseen}"
-        elif await may_have_more(context.admin, state):
+        elif await may_have_hidden_offsets(context.admin, state):
             summary += ", along with any offsets on topics that you are not authorized to describe"
-        return Draft(
+        return PlanDraft(
             replace(change, topics=topics),
             request=f"DeleteGroups: {change.group}",
             undo=_undo_text(state),
@@ -91,7 +98,7 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
             receiver=state.coordinator_text,
         )
 
-    def parameters(self, plan: Plan, change: DeleteGroup) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: DeleteGroup) -> Mapping[str, object]:
         """Return the plan's facts for the audit log."""
         return {"facts": list(plan.facts)}
 
@@ -100,8 +107,8 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
 
         Other clients can commit offsets for a group even while it has no members.
         """
-        state, prefix = await group_there(admin, change.group), f"{change.group} was not deleted"
-        refuse_live(state, prefix)
+        state, prefix = await require_group(admin, change.group), f"{change.group} was not deleted"
+        reject_active_group(state, prefix)
         if new_topics := sorted(set(_committed_topics(state)) - set(change.topics)):
             text = (
                 f"{prefix}: it has gained offsets on {new_topics[0]} since the plan was made. Review the group and try "
@@ -109,14 +116,14 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
             )
             raise RequestError(0, "CHANGED_MEANWHILE", text)
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: DeleteGroup) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteGroup) -> ChangeEvidence:
         context.report_sent(plan)
         send = partial(delete_group, group=change.group)
         sending = change_group(context.admin, ApiKey.DELETE_GROUPS, change.group, send, context.timeout_s)
         result, lost = await context.await_response(sending)
         if result is not None and result.code and result.code != ErrorCode.GROUP_ID_NOT_FOUND:
             raise _request_error(change, result)
-        return Evidence(
+        return ChangeEvidence(
             lost,
             await context.wait_for_proof(Proof(True, partial(_is_deleted, context.admin, change.group))),
             done=f"Deleted group {change.group}.",
@@ -125,12 +132,12 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
         )
 
 
-def _committed_topics(state: GroupThere) -> tuple[str, ...]:
+def _committed_topics(state: CurrentGroup) -> tuple[str, ...]:
     """Return the sorted names of the topics on which the group has committed offsets."""
     return tuple(sorted({topic for topic, _ in state.offsets}))
 
 
-def _undo_text(state: GroupThere) -> str:
+def _undo_text(state: CurrentGroup) -> str:
     """Return the plan's explanation of whether the deletion can be undone."""
     if state.unseen is not None:
         return "not possible. The offsets could not be read, so they cannot be restored."
@@ -154,5 +161,5 @@ async def _is_deleted(admin: AdminClient, group: str) -> bool:
 def _request_error(change: DeleteGroup, result: ChangeResult) -> RequestError:
     """Convert a failed DeleteGroups result into a RequestError."""
     prefix = f"{change.group} was not deleted"
-    message = f"{prefix}: it now has active members." if result.code in LIVE else None
+    message = f"{prefix}: it now has active members." if result.code in ACTIVE_GROUP_CODES else None
     return refusal_error(result, prefix, message, needs=f"Delete on group {change.group}")

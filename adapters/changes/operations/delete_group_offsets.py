@@ -8,16 +8,21 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import Confirmation, DocumentedChange, Grant, SubjectKind
-from ktui.adapters.changes.groups.coordinators import GroupThere, group_there, refuse_hidden, refuse_share
+from ktui.adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.groups.coordinators import (
+    CurrentGroup,
+    reject_hidden_topics,
+    reject_share_group,
+    require_group,
+)
 from ktui.adapters.changes.groups.offsets_operation import OffsetsChange, OffsetsOperation
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.plan import Draft, Plan
-from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError, RequestError
@@ -45,8 +50,8 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         DocumentedChange(
             "delete group offsets",
             "group delete-offsets",
-            Grant(AclOperation.DELETE, SubjectKind.GROUP),
-            Grant(AclOperation.READ, SubjectKind.TOPIC),
+            PermissionTemplate(AclOperation.DELETE, SubjectKind.GROUP),
+            PermissionTemplate(AclOperation.READ, SubjectKind.TOPIC),
         ),
     )
     fields = (
@@ -75,35 +80,35 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         topics = (word for topic in change.topics for word in ("--topic", topic))
         return ("kafka-consumer-groups.sh", "--delete-offsets", "--group", change.group, *topics)
 
-    async def plan(self, context: PlanContext, change: DeleteGroupOffsets) -> Draft:
-        state = await group_there(context.admin, change.group)
+    async def plan(self, context: PlanContext, change: DeleteGroupOffsets) -> PlanDraft:
+        state = await require_group(context.admin, change.group)
         prefix = f"{change.group} was not changed"
-        refuse_share(state, prefix)
+        reject_share_group(state, prefix)
         _check_topics_not_consumed(state, change, prefix)
-        await refuse_hidden(context.admin, state, change.topics, prefix)
+        await reject_hidden_topics(context.admin, state, change.topics, prefix)
         chosen = tuple(
             (*key, offset) for key, offset in sorted(state.offsets.items()) if key[0] in change.topics
         )
         if not chosen:
             text = f"{prefix}: it has no offsets for {', '.join(change.topics)}."
             raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "NOT_FOUND", text)
-        return Draft(
+        return PlanDraft(
             replace(change, offsets=chosen),
-            request=f"OffsetDelete: {change.group}, {counted(len(chosen), 'partition')}",
+            request=f"OffsetDelete: {change.group}, {format_count(len(chosen), 'partition')}",
             undo="Restore the previous offsets with `ktui group reset`. The plan and the audit log list those "
             "offsets.",
             facts=tuple(f"{topic} {index}   {offset:,} → none" for topic, index, offset in chosen[:200]),
             receiver=state.coordinator_text,
         )
 
-    def parameters(self, plan: Plan, change: DeleteGroupOffsets) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: DeleteGroupOffsets) -> Mapping[str, object]:
         """Return the topics and the deleted offsets for the audit log."""
         return {"topics": list(change.topics), "offsets": [list(entry) for entry in change.offsets]}
 
     async def recheck(self, admin: AdminClient, change: DeleteGroupOffsets) -> None:
         """Raise RequestError if the group has started to consume any of the topics."""
         _check_topics_not_consumed(
-            await group_there(admin, change.group), change, f"{change.group} was not changed"
+            await require_group(admin, change.group), change, f"{change.group} was not changed"
         )
 
     def topics(self, change: DeleteGroupOffsets) -> Collection[str]:
@@ -118,12 +123,12 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
 
     async def has_taken_effect(self, admin: AdminClient, change: DeleteGroupOffsets) -> bool:
         """Return whether the group no longer has any of the deleted offsets."""
-        state = await group_there(admin, change.group)
+        state = await require_group(admin, change.group)
         return state.offsets.keys().isdisjoint(self.keys(change))
 
     def success_message(self, change: DeleteGroupOffsets) -> str:
         """Return the success message."""
-        return f"Deleted {counted(len(change.offsets), 'offset')} from group {change.group}."
+        return f"Deleted {format_count(len(change.offsets), 'offset')} from group {change.group}."
 
     def refusal_reason(self, key: TopicPartition, told: ChangeResult) -> str | None:
         """Return a failure reason if the group is still consuming the partition's topic, or None for other errors."""
@@ -131,11 +136,11 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         return f"its members are consuming {key[0]}. Stop them first" if is_consumed else None
 
 
-def _check_topics_not_consumed(state: GroupThere, change: DeleteGroupOffsets, prefix: str) -> None:
+def _check_topics_not_consumed(state: CurrentGroup, change: DeleteGroupOffsets, prefix: str) -> None:
     """Raise RequestError if a member of the group is consuming any of the topics."""
     consumed = next((topic for topic in change.topics if state.seen.reads(topic)), None)
     if consumed is not None:
         code = ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC
         raise RequestError(
-            code, name_of(code), f"{prefix}: its members are consuming {consumed}. Stop them first."
+            code, error_code_name(code), f"{prefix}: its members are consuming {consumed}. Stop them first."
         )

@@ -5,29 +5,29 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from ktui.adapters.acls.quota_limits import BY_KEY, in_order, name_of
+from ktui.adapters.acls.quota_limits import BY_KEY, quota_display_name, sort_quota_values
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import Confirmation, DocumentedChange, Grant, SubjectKind
+from ktui.adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.plan import Draft
-from ktui.adapters.changes.quotas.kafka_words import kafka_quota_words
+from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.quotas.kafka_words import kafka_quota_command
 from ktui.adapters.changes.quotas.quota_fields import (
-    WHOSE,
-    entity_of,
-    entity_words,
-    limit_words,
-    named_limit,
+    ENTITY_FIELDS,
+    entity_from_values,
+    parse_quota_name,
+    quota_entity_args,
+    quota_limit_args,
 )
 from ktui.adapters.changes.quotas.quota_operation import (
     Limits,
     QuotaChange,
     QuotaOperation,
-    difference,
-    limits_now,
-    quotas_now,
-    what_holds_then,
+    fallback_quota_warnings,
+    fetch_all_quotas,
+    limits_for_entity,
+    quota_diff_lines,
 )
-from ktui.adapters.changes.shell import ktui_line
+from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.typed.fields import Field, Values
@@ -49,18 +49,20 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
     change = DeleteQuota
     uses = (
         DocumentedChange(
-            "delete a quota", "quota delete", Grant(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER)
+            "delete a quota",
+            "quota delete",
+            PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER),
         ),
     )
     fields = (
-        *WHOSE,
+        *ENTITY_FIELDS,
         Field(
             "keys",
             "Quotas",
             "Delete only this quota, e.g. producer-rate (repeatable).",
             option="--limit",
             metavar="NAME",
-            read=named_limit,
+            read=parse_quota_name,
             is_many=True,
         ),
     )
@@ -72,7 +74,7 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
     did = "Deleted"
 
     def build_change(self, values: Values) -> DeleteQuota:
-        return DeleteQuota(entity_of(values), keys=values["keys"])
+        return DeleteQuota(entity_from_values(values), keys=values["keys"])
 
     def confirmation(self, change: DeleteQuota) -> Confirmation:
         return Confirmation.name(" ".join(name or "default" for name in change.entity.values()))
@@ -80,18 +82,18 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
     def command_args(self, change: DeleteQuota) -> tuple[str, ...]:
         chosen = (word for key in change.keys for word in ("--limit", BY_KEY[key].option_name))
         confirmed = ("--confirm", self.confirmation(change).expected)
-        return ("quota", "delete", *entity_words(change.entity), *chosen, *confirmed)
+        return ("quota", "delete", *quota_entity_args(change.entity), *chosen, *confirmed)
 
     def kafka_command_args(self, change: DeleteQuota) -> tuple[str, ...]:
-        return kafka_quota_words(change.entity, change.limits)
+        return kafka_quota_command(change.entity, change.limits)
 
     def describe_limits(self, change: DeleteQuota) -> str:
         """Return the names of the deleted quotas, separated by commas."""
-        return ", ".join(map(name_of, change.limits))
+        return ", ".join(map(quota_display_name, change.limits))
 
     async def limits(self, admin: AdminClient, change: DeleteQuota) -> Limits:
         """Read the entity's current quotas and return those to delete, each mapped to None."""
-        return self._quotas_to_delete(change, limits_now(await quotas_now(admin), change.entity))
+        return self._quotas_to_delete(change, limits_for_entity(await fetch_all_quotas(admin), change.entity))
 
     def _quotas_to_delete(self, change: DeleteQuota, before: Mapping[str, float]) -> Limits:
         """Return the quota keys to delete, each mapped to None.
@@ -103,19 +105,23 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
         missing = next((key for key in change.keys if key not in before), None)
         if missing is not None:
             raise RequestError(
-                0, "NOT_FOUND", f"{self.not_done_text(change)}: it has no {name_of(missing)} quota."
+                0,
+                "NOT_FOUND",
+                f"{self.not_done_text(change)}: it has no {quota_display_name(missing)} quota.",
             )
-        return in_order(dict.fromkeys(change.keys or before))
+        return sort_quota_values(dict.fromkeys(change.keys or before))
 
-    async def plan(self, context: PlanContext, change: DeleteQuota) -> Draft:
-        quotas = await quotas_now(context.admin)
-        before = limits_now(quotas, change.entity)
+    async def plan(self, context: PlanContext, change: DeleteQuota) -> PlanDraft:
+        quotas = await fetch_all_quotas(context.admin)
+        before = limits_for_entity(quotas, change.entity)
         deleted = self._quotas_to_delete(change, before)
-        undo_args = limit_words({key: before[key] for key in deleted})
-        return Draft(
+        undo_args = quota_limit_args({key: before[key] for key in deleted})
+        return PlanDraft(
             replace(change, limits=deleted, before=before),
             request=f"AlterClientQuotas: {self.subject(change).text}",
-            undo=ktui_line(("quota", "set", *entity_words(change.entity), *undo_args), context.target),
-            facts=difference(before, deleted),
-            warnings=tuple(what_holds_then(change.entity, deleted, quotas)),
+            undo=format_ktui_command(
+                ("quota", "set", *quota_entity_args(change.entity), *undo_args), context.target
+            ),
+            facts=quota_diff_lines(before, deleted),
+            warnings=tuple(fallback_quota_warnings(change.entity, deleted, quotas)),
         )

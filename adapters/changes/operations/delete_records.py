@@ -8,15 +8,22 @@ from datetime import UTC, tzinfo
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import Change, Confirmation, DocumentedChange, Grant, Subject, SubjectKind
-from ktui.adapters.changes.endings import Evidence
-from ktui.adapters.changes.extras import UNKNOWN, best_effort, or_none
-from ktui.adapters.changes.groups.partition_reads import refuse_without_times
-from ktui.adapters.changes.mistaken_moments import refuse_moment
-from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Impact, Plan
+from ktui.adapters.changes.change import (
+    Change,
+    ChangeSubject,
+    Confirmation,
+    DocumentedChange,
+    PermissionTemplate,
+    SubjectKind,
+)
+from ktui.adapters.changes.endings import ChangeEvidence
+from ktui.adapters.changes.extras import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.groups.partition_reads import require_timestamps
+from ktui.adapters.changes.mistaken_moments import reject_timestamp_offset
+from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.sentences import refusal_error
-from ktui.adapters.changes.topic_checks import counted, still_the_same, topic_there
+from ktui.adapters.changes.topic_checks import check_topic_unchanged, format_count, require_topic
 from ktui.adapters.client.client import all_values, known_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -27,9 +34,15 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.delete_records import DeletedRecords, delete_records
 from ktui.adapters.client.retries import NO_RETRY
 from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
-from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, NothingToDo, RequestError
-from ktui.adapters.typed.fields import Field, OneOf, Values, moment, whole_number
-from ktui.adapters.typed.moments import iso_utc, remark_of_future, written
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConfigError,
+    NoResponseError,
+    NothingToDoError,
+    RequestError,
+)
+from ktui.adapters.typed.fields import Field, OneOf, Values, parse_whole_number, parse_zoned_timestamp
+from ktui.adapters.typed.moments import format_timestamp_ms, future_time_warning, iso_utc
 from ktui.frozen import frozen
 
 _UNKNOWN_OFFSET: Final = -1
@@ -56,7 +69,7 @@ class DeleteRecords(Change):
     @property
     def time_text(self) -> str:
         """Return the cutoff time formatted for display, or "" if the cutoff is an offset."""
-        return "" if self.time_ms is None else written(self.time_ms, self.zone)
+        return "" if self.time_ms is None else format_timestamp_ms(self.time_ms, self.zone)
 
 
 class DeleteRecordsOperation(Operation[DeleteRecords]):
@@ -66,7 +79,9 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
     change = DeleteRecords
     uses = (
         DocumentedChange(
-            "delete records", "topic delete-records", Grant(AclOperation.DELETE, SubjectKind.TOPIC)
+            "delete records",
+            "topic delete-records",
+            PermissionTemplate(AclOperation.DELETE, SubjectKind.TOPIC),
         ),
     )
     fields = (
@@ -74,15 +89,15 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         OneOf("until", "Up to", (
             Field("offset", "an offset",
                   "Delete the records before this offset.", option="--before-offset", metavar="N",
-                  read=whole_number, value_label="Offset", hint="the first offset to keep"),
+                  read=parse_whole_number, value_label="Offset", hint="the first offset to keep"),
             Field("time", "a time",
                   "Delete the records before this time, e.g. 2026-01-31T12:00, 'yesterday 12:00', 7d (ago) "
-                  "or now. The default time zone is UTC.", option="--before", metavar="TIME", read=moment,
+                  "or now. The default time zone is UTC.", option="--before", metavar="TIME", read=parse_zoned_timestamp,
                   value_label="Time"),
         )),
         Field("partitions", "Partitions",
               "Delete only from this partition (repeatable).", option="--partition", metavar="P",
-              read=whole_number, is_many=True, hint="e.g. 0,3; empty: all partitions"),
+              read=parse_whole_number, is_many=True, hint="e.g. 0,3; empty: all partitions"),
     )  # fmt: skip
     typed_again = ("NAME", "Confirm without a prompt by repeating the topic name.")
     done = "changed"
@@ -100,8 +115,8 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         if change.offset is not None and change.offset < 0:
             raise ConfigError(f"The offset must be 0 or greater, not {change.offset}.")
 
-    def subject(self, change: DeleteRecords) -> Subject:
-        return Subject.topics(change.topic)
+    def subject(self, change: DeleteRecords) -> ChangeSubject:
+        return ChangeSubject.topics(change.topic)
 
     def confirmation(self, change: DeleteRecords) -> Confirmation:
         return Confirmation.name(change.topic)
@@ -113,19 +128,19 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         chosen = (word for index in change.partitions or () for word in ("--partition", str(index)))
         return ("topic", "delete-records", change.topic, *until, *chosen, "--confirm", change.topic)
 
-    async def plan(self, context: PlanContext, change: DeleteRecords) -> Draft:
-        topic = await topic_there(context.admin, change.topic, change.topic_id)
+    async def plan(self, context: PlanContext, change: DeleteRecords) -> PlanDraft:
+        topic = await require_topic(context.admin, change.topic, change.topic_id)
         bounds = await _read_bounds(context.admin, change, topic)
         if change.offset is not None:
             last = (end for _, _, end in bounds.values())
-            refuse_moment(change.offset, last, f"{change.topic} was not changed", "--before")
+            reject_timestamp_offset(change.offset, last, f"{change.topic} was not changed", "--before")
         if change.time_ms is not None:
             emptied = {(topic.name, i): bound for i, bound in bounds.items() if bound[1] == bound[2]}
             firsts, lasts = ({key: bound[position] for key, bound in emptied.items()} for position in (0, 2))
             prefix = f"{change.topic} was not changed"
-            await refuse_without_times(context.admin, {topic.name: topic}, firsts, lasts, prefix)
+            await require_timestamps(context.admin, {topic.name: topic}, firsts, lasts, prefix)
         before = {i: cutoff for i, (first, cutoff, end) in bounds.items() if cutoff > first}
-        overrides = or_none(await best_effort(context.admin.overrides(change.topic))) or {}
+        overrides = unknown_to_none(await best_effort(context.admin.overrides(change.topic))) or {}
         policy = overrides.get("cleanup.policy", "")
         if "compact" in policy and "delete" not in policy:
             text = f"Cannot delete records from {change.topic}: its cleanup.policy is compact."
@@ -134,19 +149,19 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         if not deleted_count:
             limit = change.time_text or f"offset {change.offset}"
             text = f"{change.topic} was not changed: it has no records before {limit}."
-            raise NothingToDo(text)
-        return Draft(
+            raise NothingToDoError(text)
+        return PlanDraft(
             replace(change, before=before, topic_id=topic.id),
-            request=f"DeleteRecords: {change.topic}, {counted(deleted_count, 'offset')} in "
-            f"{counted(len(before), 'partition')}",
+            request=f"DeleteRecords: {change.topic}, {format_count(deleted_count, 'offset')} in "
+            f"{format_count(len(before), 'partition')}",
             undo="not possible. Deleted records cannot be recovered.",
             receiver="the leader of each partition",
             facts=tuple(_plan_lines(bounds)),
             warnings=tuple(_plan_warnings(change, bounds)),
-            impact=Impact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
+            impact=TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
         )
 
-    def parameters(self, plan: Plan, change: DeleteRecords) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: DeleteRecords) -> Mapping[str, object]:
         """Return the requested cutoff and each partition's new start offset for the audit log."""
         return {
             "offset": change.offset,
@@ -156,9 +171,9 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
 
     async def recheck(self, admin: AdminClient, change: DeleteRecords) -> None:
         """Raise RequestError if the topic has been deleted or recreated since planning."""
-        await still_the_same(admin, change.topic, change.topic_id)
+        await check_topic_unchanged(admin, change.topic, change.topic_id)
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: DeleteRecords) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteRecords) -> ChangeEvidence:
         context.report_sent(plan)
         results = await _delete_with_retries(context, change)
         lost = {
@@ -186,7 +201,7 @@ _PartitionResults = dict[int, DeletedRecords | _NoResponse]
 """The result for each partition, by partition index."""
 
 
-def _build_evidence(change: DeleteRecords, results: _PartitionResults, lost: str | None) -> Evidence:
+def _build_evidence(change: DeleteRecords, results: _PartitionResults, lost: str | None) -> ChangeEvidence:
     """Combine the per-partition results into evidence. Raises an AdapterError if every partition definitely failed."""
     responses = {index: result for index, result in results.items() if isinstance(result, DeletedRecords)}
     rejected = {index: result.told for index, result in responses.items() if result.told.code}
@@ -197,11 +212,13 @@ def _build_evidence(change: DeleteRecords, results: _PartitionResults, lost: str
     }
     unknown = [str(index) for index in results if index not in responses and index not in unsent]
     done = len(responses) - len(rejected)
-    summary = f"Deleted records in {done} of {counted(len(results), 'partition')}"
+    summary = f"Deleted records in {done} of {format_count(len(results), 'partition')}"
     if unknown:
         named = f"partition{'s' if len(unknown) > 1 else ''} {', '.join(unknown[:10])}"
         rest = f" {summary}." if len(results) > len(unknown) else ""
-        return Evidence(lost, False, unknown=f"It is unknown whether records were deleted in {named}.{rest}")
+        return ChangeEvidence(
+            lost, False, unknown=f"It is unknown whether records were deleted in {named}.{rest}"
+        )
     failures = {index: f"{result.reason}" for index, result in rejected.items()} | unsent
     if failures:
         index, reason = next(iter(failures.items()))
@@ -209,10 +226,12 @@ def _build_evidence(change: DeleteRecords, results: _PartitionResults, lost: str
             raise _request_error(change, next(iter(rejected.values())))
         if not done:
             raise NoResponseError(f"{change.topic} was not changed. Partition {index} failed: {reason}.")
-        return Evidence(lost, True, done=f"{summary}. Partition {index} failed: {reason}.", is_whole=False)
+        return ChangeEvidence(
+            lost, True, done=f"{summary}. Partition {index} failed: {reason}.", is_whole=False
+        )
     until = f", up to {change.time_text}" if change.time_text else ""
-    text = f"Deleted the oldest records from {counted(len(responses), 'partition')} of {change.topic}{until}."
-    return Evidence(lost, True, done=text)
+    text = f"Deleted the oldest records from {format_count(len(responses), 'partition')} of {change.topic}{until}."
+    return ChangeEvidence(lost, True, done=text)
 
 
 _Bounds = dict[int, tuple[int, int, int]]
@@ -265,7 +284,7 @@ async def _delete_with_retries(context: ApplyContext, change: DeleteRecords) -> 
         ]
 
     async def attempt() -> list[int]:
-        topic = or_none(await best_effort(context.admin.topic(change.topic)))
+        topic = unknown_to_none(await best_effort(context.admin.topic(change.topic)))
         if topic is not None and topic.id == change.topic_id:
             for index, result in (await _send_to_leaders(context, change, topic, pending())).items():
                 # A request that was sent may have been applied, so only a success replaces that state.
@@ -290,7 +309,7 @@ async def _confirm_deletions(
     admin: AdminClient, change: DeleteRecords, indexes: Collection[int]
 ) -> dict[int, DeletedRecords]:
     """Return a success result for each partition whose log start offset has reached the cutoff."""
-    topic = await topic_there(admin, change.topic, change.topic_id)
+    topic = await require_topic(admin, change.topic, change.topic_id)
     partitions = [(topic.name, index) for index in indexes]
     first = known_values(await admin.client.list_offsets(partitions, OffsetSpec.EARLIEST, LeaderMap([topic])))
     return {
@@ -309,7 +328,9 @@ async def _send_to_leaders(
         link: Link, led_partitions: Mapping[str, Sequence[int]]
     ) -> dict[TopicPartition, DeletedRecords | _NoResponse]:
         before = {index: change.before[index] for index in led_partitions[topic.name]}
-        sending = delete_records(link, topic.name, before, timeout_s=context.timeout_s * SERVER_SHARE)
+        sending = delete_records(
+            link, topic.name, before, timeout_s=context.timeout_s * SERVER_TIMEOUT_FRACTION
+        )
         response, lost = await context.await_response(sending)
         missing = _NoResponse(lost or "The leader omitted the partition from its response.", was_sent=True)
         return {(topic.name, index): (response or {}).get(index, missing) for index in before}
@@ -352,10 +373,10 @@ def _plan_lines(bounds: _Bounds) -> Iterator[str]:
 def _plan_warnings(change: DeleteRecords, bounds: _Bounds) -> Iterator[str]:
     """Yield warnings about the cutoff time, partitions that will be emptied and lagging consumer groups."""
     if change.time_ms is not None:
-        yield f"Records written before {change.time_text} will be deleted.{remark_of_future(change.time_ms)}"
+        yield f"Records written before {change.time_text} will be deleted.{future_time_warning(change.time_ms)}"
     emptied = [index for index, (first, cutoff, end) in bounds.items() if cutoff == end > first]
     if emptied:
-        yield f"{counted(len(emptied), 'partition')} will be left empty."
+        yield f"{format_count(len(emptied), 'partition')} will be left empty."
     yield "Consumer groups that have not read these records will miss them and fall back to auto.offset.reset."
 
 

@@ -13,21 +13,25 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Confirmation, DocumentedChange
-from ktui.adapters.changes.endings import Evidence, Proof, acknowledged
+from ktui.adapters.changes.endings import ChangeEvidence, Proof, acknowledged_evidence
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
-from ktui.adapters.changes.plan import Draft, Plan
-from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation, changed_meanwhile
-from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDo, RequestError
-from ktui.adapters.records.decoding.registry_client import Absent, NoSuchPath
-from ktui.adapters.schemas.subjects import (
-    NotInRegistry,
-    RegistryDeclined,
-    SubjectVersion,
-    in_thread,
-    ranges_text,
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.schemas.schema_operation import (
+    SchemaChange,
+    SchemaOperation,
+    subject_modified_error,
 )
-from ktui.adapters.typed.fields import Field, whole_number
+from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDoError, RequestError
+from ktui.adapters.records.decoding.registry_client import RegistryEndpointError, RegistryNotFoundError
+from ktui.adapters.schemas.subjects import (
+    NotInRegistryError,
+    RegistryStatusError,
+    SubjectVersion,
+    call_registry,
+    format_ranges,
+)
+from ktui.adapters.typed.fields import Field, parse_whole_number
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -57,7 +61,7 @@ class DeleteSchema(SchemaChange):
         """Return the selected versions that the registry still has. This blocks, so run it in a thread."""
         try:
             numbers = self.registry.version_numbers(self.subject, with_deleted=with_deleted)
-        except Absent:
+        except RegistryNotFoundError:
             return ()
         return tuple(number for number in numbers if self.version in (None, number))
 
@@ -66,10 +70,10 @@ class DeleteSchema(SchemaChange):
 
         Soft-deleted versions are included if the deletion is permanent or no other version is left.
         """
-        active = await in_thread(partial(self.remaining_versions, with_deleted=False))
+        active = await call_registry(partial(self.remaining_versions, with_deleted=False))
         if active and not self.for_good:
             return active
-        return await in_thread(partial(self.remaining_versions, with_deleted=True)) or active
+        return await call_registry(partial(self.remaining_versions, with_deleted=True)) or active
 
     async def find_referrer(self, numbers: Sequence[int]) -> SubjectVersion | None:
         """Return a schema that references one of these versions and is not being deleted, or None.
@@ -80,7 +84,7 @@ class DeleteSchema(SchemaChange):
 
         async def fetch_referrers(number: int) -> tuple[SubjectVersion, ...]:
             async with semaphore:
-                return await in_thread(partial(self._referrers, number))
+                return await call_registry(partial(self._referrers, number))
 
         results = await asyncio.gather(*map(fetch_referrers, numbers))
         surviving = (
@@ -95,7 +99,7 @@ class DeleteSchema(SchemaChange):
         """Return the schemas that reference one version of the subject."""
         try:
             return self.registry.referenced_by(SubjectVersion(self.subject, number))
-        except NoSuchPath:
+        except RegistryEndpointError:
             return ()  # Before Confluent 5.5 there are no references.
 
 
@@ -108,7 +112,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
     done = "deleted"
     fields = (
         Field("subject", "Subject", metavar="SUBJECT", is_needed=True, is_here=True),
-        Field("version", "Version", metavar="[VERSION]", read=whole_number, hint="empty: all versions"),
+        Field("version", "Version", metavar="[VERSION]", read=parse_whole_number, hint="empty: all versions"),
         Field("for_good", "Permanent",
               "Also delete the schema ID. Records written with it can no longer be decoded.", option="--permanent",
               is_flag=True, hint="yes: records that use the schema can no longer be decoded"),
@@ -129,18 +133,20 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         confirmed = ("--confirm", change.subject, "--schema-registry", change.registry.url)
         return ("schema", "delete", change.subject, *version, *for_good, *confirmed)
 
-    async def plan(self, context: PlanContext, change: DeleteSchema) -> Draft:
+    async def plan(self, context: PlanContext, change: DeleteSchema) -> PlanDraft:
         """Plan the deletion. Raises RequestError if the schema does not exist or another schema references it.
 
         In any registry, deleting a referenced schema would leave the schemas that use it unreadable.
         """
         prefix = f"{change.text} was not deleted"
-        active = await in_thread(partial(change.remaining_versions, with_deleted=False))
+        active = await call_registry(partial(change.remaining_versions, with_deleted=False))
         versions = await change.affected_versions()
         if not versions:
             raise RequestError(404, "NOT_IN_REGISTRY", f"{prefix}: it is not in the registry.")
         if not active and not change.for_good:
-            raise NothingToDo(f"{prefix}: it is already soft-deleted and can only be deleted permanently.")
+            raise NothingToDoError(
+                f"{prefix}: it is already soft-deleted and can only be deleted permanently."
+            )
         referrer = await best_effort(change.find_referrer(versions), within_s=context.target.timeout_s)
         if referrer is not UNKNOWN and referrer is not None:
             raise RequestError(422, "REFERENCE_EXISTS", f"{prefix}: it is referenced by {referrer}.")
@@ -161,14 +167,14 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         if referrer is UNKNOWN:
             warnings.append("The registry did not report whether other schemas reference this schema.")
         plural = "s" if len(versions) > 1 else ""
-        return Draft(
+        return PlanDraft(
             replace(change, numbers=versions),
             request=f"DELETE /subjects/{change.subject}{'?permanent=true' if change.for_good else ''}",
             receiver=change.registry.url,
             undo="not possible."
             if change.for_good
             else "Register the same schema again. It will get the same ID.",
-            facts=(f"{change.subject}   version{plural} {ranges_text(versions)}",),
+            facts=(f"{change.subject}   version{plural} {format_ranges(versions)}",),
             warnings=tuple(warnings),
         )
 
@@ -177,16 +183,18 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         any time.
         """
         if await change.affected_versions() != change.numbers:
-            raise changed_meanwhile(change.text, "deleted")
+            raise subject_modified_error(change.text, "deleted")
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: DeleteSchema) -> Evidence:
-        active = await in_thread(partial(change.remaining_versions, with_deleted=False))
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteSchema) -> ChangeEvidence:
+        active = await call_registry(partial(change.remaining_versions, with_deleted=False))
         context.report_sent(plan)
         deleted, lost = await _send_delete(context, change, for_good=False) if active else ((), None)
         no_versions: tuple[int, ...] = ()
         if change.for_good and lost is not None:
             is_deleted = await context.wait_for_proof(
-                Proof(no_versions, lambda: in_thread(partial(change.remaining_versions, with_deleted=False)))
+                Proof(
+                    no_versions, lambda: call_registry(partial(change.remaining_versions, with_deleted=False))
+                )
             )
             lost = None if is_deleted else lost
         if change.for_good and lost is None:
@@ -195,24 +203,24 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
             except AdapterError as error:
                 if not active:
                     raise
-                return acknowledged(
+                return acknowledged_evidence(
                     f"{change.text} was soft-deleted, but permanent deletion failed: {error}", is_whole=False
                 )
 
         for_good = " permanently" if change.for_good else ""
         unplanned = sorted({*deleted} - {*(change.numbers or deleted)})
-        return Evidence(
+        return ChangeEvidence(
             lost,
             await context.wait_for_proof(
                 Proof(
                     no_versions,
-                    lambda: in_thread(partial(change.remaining_versions, with_deleted=change.for_good)),
+                    lambda: call_registry(partial(change.remaining_versions, with_deleted=change.for_good)),
                 )
             ),
             done=f"Deleted {change.text}{for_good}.",
             unknown=f"It is unknown whether {change.text} was deleted{for_good}.",
             unseen=f"The registry accepted the request, but has not yet deleted {change.text}{for_good}.",
-            notes=(f"Versions registered during the deletion were also deleted: {ranges_text(unplanned)}.",)
+            notes=(f"Versions registered during the deletion were also deleted: {format_ranges(unplanned)}.",)
             if unplanned
             else (),
         )
@@ -224,11 +232,11 @@ async def _send_delete(
     """Send one delete request, and return the deleted versions and the reason if the response was lost."""
     send = partial(change.registry.delete, change.subject, change.version, for_good=for_good)
     try:
-        deleted, lost = await context.await_response(in_thread(send))
-    except NotInRegistry:
+        deleted, lost = await context.await_response(call_registry(send))
+    except NotInRegistryError:
         # Another client deleted it first, or the registry has only one kind of deletion. The caller checks what
         # remains.
         return (), None
-    except RegistryDeclined as error:
+    except RegistryStatusError as error:
         raise RequestError(0, "REFUSED", f"{change.text} was not deleted: {error}") from None
     return deleted or (), lost

@@ -8,22 +8,28 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Mapping
 
-from ktui.adapters.changes.admin import AdminClient, Defaults
-from ktui.adapters.changes.change import Confirmation, DocumentedChange, Grant, Subject, SubjectKind
-from ktui.adapters.changes.endings import Evidence
-from ktui.adapters.changes.extras import UNKNOWN, best_effort, or_none
-from ktui.adapters.changes.groups.readers import reader_warnings, readers_before_deletion
+from ktui.adapters.changes.admin import AdminClient, TopicDefaults
+from ktui.adapters.changes.change import (
+    ChangeSubject,
+    Confirmation,
+    DocumentedChange,
+    PermissionTemplate,
+    SubjectKind,
+)
+from ktui.adapters.changes.endings import ChangeEvidence
+from ktui.adapters.changes.extras import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.groups.readers import consumer_warnings, consuming_groups_before_deletion
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Impact, OutcomeState, Plan
-from ktui.adapters.changes.sentences import LACKS_RIGHT, refusal_error, words_of
-from ktui.adapters.changes.shell import create_line
+from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
+from ktui.adapters.changes.sentences import AUTHORIZATION_ERROR_CODES, broker_message_suffix, refusal_error
+from ktui.adapters.changes.shell import format_create_command
 from ktui.adapters.changes.spec import DeleteTopic
-from ktui.adapters.changes.topic_checks import id_text, made_anew, topic_there
-from ktui.adapters.changes.topics.definition import Definition
-from ktui.adapters.changes.topics.extent import extents_of, offsets_in
-from ktui.adapters.changes.topics.last_write import last_write
+from ktui.adapters.changes.topic_checks import format_topic_id, require_topic, topic_recreated_error
+from ktui.adapters.changes.topics.definition import TopicDefinition
+from ktui.adapters.changes.topics.extent import fetch_offset_ranges, total_offset_span
+from ktui.adapters.changes.topics.last_write import fetch_last_write
 from ktui.adapters.changes.topics.warnings import delete_warnings, replica_brokers
-from ktui.adapters.changes.watch import Deleted, watch_deleted
+from ktui.adapters.changes.watch import DeletionStatus, wait_for_deletion
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -42,15 +48,15 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         DocumentedChange(
             "delete a topic",
             "topic delete",
-            Grant(AclOperation.DELETE, SubjectKind.TOPIC, or_on_cluster=True),
-            Grant(AclOperation.DESCRIBE, SubjectKind.TOPIC),
+            PermissionTemplate(AclOperation.DELETE, SubjectKind.TOPIC, or_on_cluster=True),
+            PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.TOPIC),
         ),
     )
     done = "deleted"
     fields = (Field("name", "Topic", metavar="TOPIC", is_needed=True, is_here=True),)
 
-    def subject(self, change: DeleteTopic) -> Subject:
-        return Subject.topics(change.name)
+    def subject(self, change: DeleteTopic) -> ChangeSubject:
+        return ChangeSubject.topics(change.name)
 
     def confirmation(self, change: DeleteTopic) -> Confirmation:
         return Confirmation.name(change.name)
@@ -62,51 +68,51 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         """Return the equivalent `kafka-topics.sh` command, which deletes by name and never by ID."""
         return ("kafka-topics.sh", "--delete", "--topic", change.name)
 
-    async def plan(self, context: PlanContext, change: DeleteTopic) -> Draft:
-        topic = await topic_there(context.admin, change.name, change.topic_id)
+    async def plan(self, context: PlanContext, change: DeleteTopic) -> PlanDraft:
+        topic = await require_topic(context.admin, change.name, change.topic_id)
         overrides, defaults, size, last_write_ms, ranges, readers = await asyncio.gather(
             best_effort(context.admin.overrides(topic.name)),
             best_effort(context.admin.defaults()),
             best_effort(context.admin.bytes_on_disk(topic)),
-            best_effort(last_write(context.admin, topic)),
-            best_effort(extents_of(context.admin, topic)),
-            best_effort(readers_before_deletion(context.admin, topic)),
+            best_effort(fetch_last_write(context.admin, topic)),
+            best_effort(fetch_offset_ranges(context.admin, topic)),
+            best_effort(consuming_groups_before_deletion(context.admin, topic)),
         )
-        overrides = or_none(overrides)
-        definition = definition_of(topic, overrides)
-        offsets = None if ranges is UNKNOWN else offsets_in(topic, ranges)
+        overrides = unknown_to_none(overrides)
+        definition = topic_definition(topic, overrides)
+        offsets = None if ranges is UNKNOWN else total_offset_span(topic, ranges)
         is_tiered = (overrides or {}).get("remote.storage.enable") == "true"
         known_id = topic_id_text(topic.id)
         method = f"by ID {known_id}" if known_id else "by name (the cluster has no topic IDs)"
-        return Draft(
+        return PlanDraft(
             DeleteTopic(topic.name, topic.id),
             request=f"DeleteTopics: {topic.name}, {method}",
             undo="Deleted records cannot be recovered. To recreate the topic without them, run: "
-            f"{create_line(definition.as_spec(), context.target)}",
+            f"{format_create_command(definition.as_spec(), context.target)}",
             warnings=(
-                *reader_warnings(or_none(readers)),
+                *consumer_warnings(unknown_to_none(readers)),
                 *delete_warnings(
                     topic,
                     context.identity,
-                    or_none(defaults) or Defaults(),
+                    unknown_to_none(defaults) or TopicDefaults(),
                     has_overrides=overrides is not None,
                     is_tiered=is_tiered,
                 ),
             ),
-            impact=Impact(
+            impact=TopicImpact(
                 len(topic.partitions),
                 definition.replication_factor,
                 topic_id=topic.id,
-                size_bytes=or_none(size),
+                size_bytes=unknown_to_none(size),
                 is_internal=topic.is_internal,
-                last_write_ms=or_none(last_write_ms),
+                last_write_ms=unknown_to_none(last_write_ms),
                 is_empty=offsets == 0,
                 offsets=offsets,
             ),
             definitions=(definition,),
         )
 
-    def parameters(self, plan: Plan, change: DeleteTopic) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: DeleteTopic) -> Mapping[str, object]:
         """Return the topic's ID, partition count, replication factor and size for the audit log."""
         assert plan.impact is not None
         return {
@@ -116,18 +122,20 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             "size_bytes": plan.impact.size_bytes,
         }
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: DeleteTopic) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteTopic) -> ChangeEvidence:
         context.report_sent(plan)
         return await send_deletion(context, change, plan.definitions[0])
 
 
-def definition_of(topic: TopicDescription, overrides: Mapping[str, str] | None) -> Definition:
+def topic_definition(topic: TopicDescription, overrides: Mapping[str, str] | None) -> TopicDefinition:
     """Return the replica assignment and config overrides needed to recreate a topic."""
     rows = sorted(topic.partitions, key=lambda partition: partition.index)
-    return Definition(topic.name, topic.id, tuple(row.replicas for row in rows), overrides)
+    return TopicDefinition(topic.name, topic.id, tuple(row.replicas for row in rows), overrides)
 
 
-async def send_deletion(context: ApplyContext, change: DeleteTopic, definition: Definition) -> Evidence:
+async def send_deletion(
+    context: ApplyContext, change: DeleteTopic, definition: TopicDefinition
+) -> ChangeEvidence:
     """Send DeleteTopics for one topic, wait for it to disappear and return the evidence.
 
     Raises RequestError if the cluster rejects the request.
@@ -138,27 +146,31 @@ async def send_deletion(context: ApplyContext, change: DeleteTopic, definition: 
     if lost is None:
         context.report_waiting("Deletion accepted. Waiting for the topic to be removed.")
     holders = replica_brokers(definition.replicas)
-    observed = await watch_deleted(context.admin, change.name, change.topic_id, holders, context.patience)
+    observed = await wait_for_deletion(context.admin, change.name, change.topic_id, holders, context.patience)
     return _build_evidence(change, observed, lost, context.patience.wait_s)
 
 
-def _build_evidence(change: DeleteTopic, observed: Deleted, lost: str | None, waited_s: float) -> Evidence:
+def _build_evidence(
+    change: DeleteTopic, observed: DeletionStatus, lost: str | None, waited_s: float
+) -> ChangeEvidence:
     """Return the evidence of whether the topic was deleted, is queued for deletion or still exists."""
     name, after = change.name, f"after {waited_s:.0f}s, {observed.reason}"
     if (
         observed.is_queued
     ):  # A queued deletion proves that the controller accepted it, even without a response.
         text = f"The deletion of {name} is queued: {observed.reason}. The cluster will complete it automatically."
-        return Evidence(None, False, unseen=text, pending=OutcomeState.QUEUED, notes=(lost,) if lost else ())
+        return ChangeEvidence(
+            None, False, unseen=text, pending=OutcomeState.QUEUED, notes=(lost,) if lost else ()
+        )
     successor = observed.successor
-    return Evidence(
+    return ChangeEvidence(
         lost,
         observed.is_gone,
         done=f"Deleted {name}.",
         unknown=f"It is unknown whether {name} will be deleted: {after}.",
         unseen=f"The cluster accepted the deletion of {name}, but {after}.",
         pending=OutcomeState.QUEUED,
-        notes=(f"A new topic named {name} has since been created (ID {id_text(successor)}).",)
+        notes=(f"A new topic named {name} has since been created (ID {format_topic_id(successor)}).",)
         if successor
         else (),
         topic=successor,
@@ -168,16 +180,16 @@ def _build_evidence(change: DeleteTopic, observed: Deleted, lost: str | None, wa
 async def _request_error(admin: AdminClient, change: DeleteTopic, result: ChangeResult) -> RequestError:
     """Convert a failed DeleteTopics result into a RequestError, distinguishing a recreated topic from a missing one."""
     if result.code == ErrorCode.UNKNOWN_TOPIC_ID:
-        other = or_none(await best_effort(admin.topic(change.name)))
+        other = unknown_to_none(await best_effort(admin.topic(change.name)))
         if other is not None and other.id != change.topic_id:
-            return made_anew(change.name, change.topic_id, other)
+            return topic_recreated_error(change.name, change.topic_id, other)
     return refusal_error(result, f"{change.name} was not deleted", _error_message(change, result))
 
 
 def _error_message(change: DeleteTopic, result: ChangeResult) -> str | None:
     """Return a specific message for a DeleteTopics error code, or None if there is none."""
     match result.code:
-        case c if c in LACKS_RIGHT:
+        case c if c in AUTHORIZATION_ERROR_CODES:
             return (
                 f"Not authorized: deleting {change.name} requires Delete and Describe on the topic. Nothing "
                 "was deleted."
@@ -190,6 +202,6 @@ def _error_message(change: DeleteTopic, result: ChangeResult) -> str | None:
         case c if c in (ErrorCode.TOPIC_DELETION_DISABLED, ErrorCode.INVALID_REQUEST):
             return (
                 f"{change.name} was not deleted: topic deletion is disabled on this cluster "
-                f"(delete.topic.enable=false){words_of(result) if result.code == ErrorCode.INVALID_REQUEST else '.'}"
+                f"(delete.topic.enable=false){broker_message_suffix(result) if result.code == ErrorCode.INVALID_REQUEST else '.'}"
             )
     return None

@@ -10,14 +10,21 @@ import asyncio
 from collections.abc import Mapping
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import Change, Confirmation, DocumentedChange, Grant, Subject, SubjectKind
-from ktui.adapters.changes.endings import Evidence
+from ktui.adapters.changes.change import (
+    Change,
+    ChangeSubject,
+    Confirmation,
+    DocumentedChange,
+    PermissionTemplate,
+    SubjectKind,
+)
+from ktui.adapters.changes.endings import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.delete_topic import DeleteTopicOperation, send_deletion
-from ktui.adapters.changes.plan import Draft, Impact, OutcomeState, Plan
+from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
 from ktui.adapters.changes.spec import DeleteTopic
-from ktui.adapters.changes.topic_checks import counted, topic_there
-from ktui.adapters.changes.topics.several import MOST, merged_warnings
+from ktui.adapters.changes.topic_checks import format_count, require_topic
+from ktui.adapters.changes.topics.several import MAX_BULK_TOPICS, merged_warnings
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
@@ -43,8 +50,8 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         DocumentedChange(
             "delete several topics",
             "topic delete",
-            Grant(AclOperation.DELETE, SubjectKind.TOPIC, or_on_cluster=True),
-            Grant(AclOperation.DESCRIBE, SubjectKind.TOPIC),
+            PermissionTemplate(AclOperation.DELETE, SubjectKind.TOPIC, or_on_cluster=True),
+            PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.TOPIC),
         ),
     )
     done = "deleted"
@@ -55,11 +62,13 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
 
     def check(self, change: DeleteTopics) -> None:
         """Raise ConfigError if there are too few or too many topics for a bulk deletion."""
-        if not 2 <= len(change.topics) <= MOST:
-            raise ConfigError(f"A bulk deletion requires 2 to {MOST} topics, not {len(change.topics)}.")
+        if not 2 <= len(change.topics) <= MAX_BULK_TOPICS:
+            raise ConfigError(
+                f"A bulk deletion requires 2 to {MAX_BULK_TOPICS} topics, not {len(change.topics)}."
+            )
 
-    def subject(self, change: DeleteTopics) -> Subject:
-        return Subject.topics(*(topic.name for topic in change.topics))
+    def subject(self, change: DeleteTopics) -> ChangeSubject:
+        return ChangeSubject.topics(*(topic.name for topic in change.topics))
 
     def confirmation(self, change: DeleteTopics) -> Confirmation:
         return Confirmation.phrase(f"delete {len(change.topics)} topics")
@@ -68,13 +77,13 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         names = [topic.name for topic in change.topics]
         return ("topic", "delete", *names, *(word for name in names for word in ("--confirm", name)))
 
-    async def plan(self, context: PlanContext, change: DeleteTopics) -> Draft:
+    async def plan(self, context: PlanContext, change: DeleteTopics) -> PlanDraft:
         drafts = [await _SINGLE_OPERATION.plan(context, topic) for topic in change.topics]
         topics = tuple(draft.change for draft in drafts if isinstance(draft.change, DeleteTopic))
-        impacts = [draft.impact or Impact(None, None) for draft in drafts]
+        impacts = [draft.impact or TopicImpact(None, None) for draft in drafts]
         sizes = [impact.size_bytes for impact in impacts]
         known = [size for size in sizes if size is not None]
-        return Draft(
+        return PlanDraft(
             DeleteTopics(topics),
             request=f"DeleteTopics: {len(topics)} topics, one request each",
             undo="Each topic's definition is saved, so you can recreate the topics. The records cannot be "
@@ -83,7 +92,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             warnings=tuple(
                 merged_warnings([topic.name for topic in topics], [draft.warnings for draft in drafts])
             ),
-            impact=Impact(
+            impact=TopicImpact(
                 sum(impact.partitions or 0 for impact in impacts),
                 None,
                 size_bytes=sum(known) if len(known) == len(sizes) else None,
@@ -92,7 +101,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             definitions=tuple(definition for draft in drafts for definition in draft.definitions),
         )
 
-    def parameters(self, plan: Plan, change: DeleteTopics) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: DeleteTopics) -> Mapping[str, object]:
         """Return the topic IDs, total partition count and total size for the audit log."""
         return {
             "topic_ids": {topic.name: topic_id_text(topic.topic_id) for topic in change.topics},
@@ -103,9 +112,9 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
     async def recheck(self, admin: AdminClient, change: DeleteTopics) -> None:
         """Raise RequestError if any topic has been deleted or recreated, so that no request is sent."""
         for topic in change.topics:
-            await topic_there(admin, topic.name, topic.topic_id)
+            await require_topic(admin, topic.name, topic.topic_id)
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: DeleteTopics) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteTopics) -> ChangeEvidence:
         context.report_sent(plan)
         results = await asyncio.gather(
             *(
@@ -120,9 +129,9 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         return _combine_evidence(change, results)
 
 
-def _combine_evidence(change: DeleteTopics, results: list[Evidence | BaseException]) -> Evidence:
+def _combine_evidence(change: DeleteTopics, results: list[ChangeEvidence | BaseException]) -> ChangeEvidence:
     """Combine the results of the individual deletions. Raises the first error if all of them failed."""
-    sent = [result for result in results if isinstance(result, Evidence)]
+    sent = [result for result in results if isinstance(result, ChangeEvidence)]
     failed = {
         topic.name: result
         for topic, result in zip(change.topics, results, strict=True)
@@ -143,8 +152,8 @@ def _combine_evidence(change: DeleteTopics, results: list[Evidence | BaseExcepti
     ]
     text = f"Deleted {done} topics." if done == count else f"Deleted {done} of {count} topics."
     if any(evidence.is_unknown for evidence in sent):
-        return Evidence(text, False, notes=tuple(notes))
-    return Evidence(
+        return ChangeEvidence(text, False, notes=tuple(notes))
+    return ChangeEvidence(
         None,
         done == count,
         done=text,
@@ -155,9 +164,9 @@ def _combine_evidence(change: DeleteTopics, results: list[Evidence | BaseExcepti
     )
 
 
-def _plan_line(topic: DeleteTopic, impact: Impact) -> str:
+def _plan_line(topic: DeleteTopic, impact: TopicImpact) -> str:
     """Return a line with the topic's partition count, size and number of offsets."""
     size = "size unknown" if impact.size_bytes is None else f"{impact.size_bytes:,} bytes"
-    offsets = "offsets unknown" if impact.offsets is None else counted(impact.offsets, "offset")
+    offsets = "offsets unknown" if impact.offsets is None else format_count(impact.offsets, "offset")
     records = "no records" if impact.is_empty else offsets
-    return f"{topic.name}   {counted(impact.partitions or 0, 'partition')}   {size}   {records}"
+    return f"{topic.name}   {format_count(impact.partitions or 0, 'partition')}   {size}   {records}"

@@ -6,19 +6,19 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from ktui.adapters.acls.requests.scram_users import delete_credential
-from ktui.adapters.changes.change import Confirmation, DocumentedChange, Grant, SubjectKind
+from ktui.adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.plan import Draft
-from ktui.adapters.changes.shell import ktui_line
+from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.changes.users.credentials import (
     MECHANISMS,
     USER,
     CredentialsChange,
     CredentialsOperation,
     Iterations,
-    credentials_now,
-    mechanism,
-    mechanism_words,
+    describe_credentials,
+    mechanism_options,
+    parse_mechanism,
 )
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -41,14 +41,14 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
     change = DeleteUser
     uses = (
         DocumentedChange(
-            "delete a SCRAM user", "user delete", Grant(AclOperation.ALTER, SubjectKind.CLUSTER)
+            "delete a SCRAM user", "user delete", PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER)
         ),
     )
     fields = (
         USER,
         Field("mechanisms", "Mechanism",
               "Delete only the credentials for this mechanism.  [default: all]", option="--mechanism",
-              metavar="SCRAM-SHA-256|SCRAM-SHA-512", read=mechanism, is_many=True, hint="empty: all"),
+              metavar="SCRAM-SHA-256|SCRAM-SHA-512", read=parse_mechanism, is_many=True, hint="empty: all"),
     )  # fmt: skip
     typed_again = ("NAME", "Confirm without a prompt by repeating the user name.")
     done = "deleted"
@@ -58,14 +58,21 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
         return Confirmation.name(change.user)
 
     def command_args(self, change: DeleteUser) -> tuple[str, ...]:
-        return ("user", "delete", change.user, *mechanism_words(change.mechanisms), "--confirm", change.user)
+        return (
+            "user",
+            "delete",
+            change.user,
+            *mechanism_options(change.mechanisms),
+            "--confirm",
+            change.user,
+        )
 
     def kafka_command_args(self, change: DeleteUser) -> tuple[str, ...]:
         entity_args = ("--entity-type", "users", "--entity-name", change.user)
         return ("kafka-configs.sh", "--alter", *entity_args, "--delete-config", ",".join(change.mechanisms))
 
-    async def plan(self, context: PlanContext, change: DeleteUser) -> Draft:
-        before = await credentials_now(context.admin, change.user)
+    async def plan(self, context: PlanContext, change: DeleteUser) -> PlanDraft:
+        before = await describe_credentials(context.admin, change.user)
         names = change.mechanisms or tuple(name for name in before if name in MECHANISMS)
         missing = [name for name in names if name not in before]
         if missing or not names:
@@ -78,10 +85,10 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
                 ErrorCode.RESOURCE_NOT_FOUND, "RESOURCE_NOT_FOUND", f"{change.user} was not deleted: {text}."
             )
         change = replace(change, mechanisms=tuple(dict.fromkeys(names)), before=before)
-        undo_command = ktui_line(
-            ("user", "set", change.user, *mechanism_words(change.mechanisms)), context.target
+        undo_command = format_ktui_command(
+            ("user", "set", change.user, *mechanism_options(change.mechanisms)), context.target
         )
-        return Draft(
+        return PlanDraft(
             change,
             request=f"AlterUserScramCredentials: delete {change.user}",
             undo=f"The password cannot be read from the cluster. To set a new password, run: {undo_command}",

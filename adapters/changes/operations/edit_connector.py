@@ -8,27 +8,27 @@ from typing import Any, Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
-from ktui.adapters.changes.connectors.configured import has_values, refuse_invalid
+from ktui.adapters.changes.connectors.configured import connector_config_proof, validate_connector_config
 from ktui.adapters.changes.connectors.connector_operation import (
     CONNECTOR,
     ConnectorChange,
-    refuse_other_cluster,
+    check_worker_cluster,
 )
 from ktui.adapters.changes.connectors.running_operation import RunningOperation
 from ktui.adapters.changes.endings import Proof
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.plan import Draft
+from ktui.adapters.changes.plan import PlanDraft
 from ktui.adapters.changes.spec import parse_configs
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
+from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.config_file import read_settings
-from ktui.adapters.connectors.configuration import Configuration, Values
-from ktui.adapters.connectors.worker import configured
+from ktui.adapters.connectors.configuration import ConfigSecrets, ConnectorConfig
+from ktui.adapters.connectors.worker import config_request_body
 from ktui.adapters.typed.fields import Field
 from ktui.frozen import frozen
 
-_UNKNOWN_CONFIGURATION: Final = Configuration(declared=None)
+_UNKNOWN_CONFIGURATION: Final = ConnectorConfig(declared=None)
 
 
 @frozen
@@ -39,11 +39,11 @@ class EditConnector(ConnectorChange):
     unchanged.
     """
 
-    sets: Values = field(default_factory=dict)
+    sets: ConfigSecrets = field(default_factory=dict)
     deletes: tuple[str, ...] = ()
-    before: Configuration = _UNKNOWN_CONFIGURATION
+    before: ConnectorConfig = _UNKNOWN_CONFIGURATION
     """The connector's configuration when the plan was made."""
-    after: Values = field(default_factory=dict)
+    after: ConfigSecrets = field(default_factory=dict)
     """The complete configuration to send. Set during planning."""
 
     @property
@@ -88,18 +88,18 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
         deletes = (word for name in change.deletes for word in ("--delete-config", name))
         return ("connector", self.verb, change.connector, *pairs, *deletes, *change.worker.words)
 
-    async def plan(self, context: PlanContext, change: EditConnector) -> Draft:
+    async def plan(self, context: PlanContext, change: EditConnector) -> PlanDraft:
         worker, prefix = change.worker, f"{change.connector} was not changed"
-        await refuse_other_cluster(worker, context.identity.cluster_id)
+        await check_worker_cluster(worker, context.identity.cluster_id)
         current = await worker.configuration(change.connector)
         after = current.with_changes(change.sets, change.deletes)
         if after == current.values:
-            raise NothingToDo(f"{prefix}: it already has these values.")
-        await refuse_invalid(worker, change.connector, after, prefix)
+            raise NothingToDoError(f"{prefix}: it already has these values.")
+        await validate_connector_config(worker, change.connector, after, prefix)
         sets = {name: value for name, value in after.items() if current.values.get(name) != value}
         deletes = tuple(name for name in current.values if name not in after)
         change = replace(change, sets=sets, deletes=deletes, before=current, after=after)
-        return Draft(
+        return PlanDraft(
             change,
             request=f"PUT /connectors/{change.connector}/config",
             receiver=f"{worker.url}, which forwards the request to the leader worker",
@@ -135,11 +135,11 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
 
     def body(self, change: EditConnector) -> Secret:
         """Return the complete new configuration as the JSON request body."""
-        return configured(change.after)
+        return config_request_body(change.after)
 
-    def proof(self, change: EditConnector) -> Proof[Values]:
+    def proof(self, change: EditConnector) -> Proof[ConfigSecrets]:
         """Return a `Proof` that the connector has the new configuration."""
-        return has_values(change, change.after)
+        return connector_config_proof(change, change.after)
 
 
 def _diff_lines(change: EditConnector) -> Iterator[str]:

@@ -9,27 +9,27 @@ from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
+    ChangeSubject,
     Confirmation,
     DocumentedChange,
-    Grant,
-    Subject,
+    PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import Evidence
+from ktui.adapters.changes.endings import ChangeEvidence
 from ktui.adapters.changes.extras import UNKNOWN, Unknown, best_effort
-from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Plan
-from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.elect_leaders import elect_preferred
 from ktui.adapters.cluster.partitions import Partition
-from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
+from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.typed.fields import Field
 from ktui.frozen import frozen
 
-MOST: Final = 10_000
+MAX_ELECTION_PARTITIONS: Final = 10_000
 _MAX_PLAN_LINES: Final = 200
 PartitionsToElect = Mapping[str, tuple[int, ...]]
 """Partition indexes, grouped by topic name."""
@@ -52,8 +52,8 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         DocumentedChange(
             "elect preferred leaders",
             "partition elect",
-            Grant(AclOperation.ALTER, SubjectKind.CLUSTER),
-            Grant(AclOperation.DESCRIBE, SubjectKind.TOPIC),
+            PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER),
+            PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.TOPIC),
         ),
     )
     done = "changed"
@@ -73,17 +73,19 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
             raise ConfigError(
                 "No partitions were specified, or all are already led by their preferred leader."
             )
-        if count > MOST:
-            raise ConfigError(f"An election can include at most {MOST:,} partitions, not {count:,}.")
+        if count > MAX_ELECTION_PARTITIONS:
+            raise ConfigError(
+                f"An election can include at most {MAX_ELECTION_PARTITIONS:,} partitions, not {count:,}."
+            )
 
-    def subject(self, change: ElectLeaders) -> Subject:
-        return Subject.topics(*change.partitions)
+    def subject(self, change: ElectLeaders) -> ChangeSubject:
+        return ChangeSubject.topics(*change.partitions)
 
     def confirmation(self, change: ElectLeaders) -> Confirmation:
         return YES
 
     def command_args(self, change: ElectLeaders) -> tuple[str, ...]:
-        return ("partition", "elect", *partition_words(change.partitions))
+        return ("partition", "elect", *partition_args(change.partitions))
 
     def kafka_command_args(self, change: ElectLeaders) -> tuple[str, ...]:
         if sum(map(len, change.partitions.values())) != 1:
@@ -92,12 +94,12 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         args = ("kafka-leader-election.sh", "--election-type", "preferred", "--topic", topic)
         return (*args, "--partition", str(index))
 
-    async def plan(self, context: PlanContext, change: ElectLeaders) -> Draft:
-        rows = await partitions_there(context.admin, change.partitions)
+    async def plan(self, context: PlanContext, change: ElectLeaders) -> PlanDraft:
+        rows = await describe_partitions(context.admin, change.partitions)
         candidates = {key: row for key, row in rows.items() if row.leader != row.replicas[0]}
         electable = {key: row for key, row in candidates.items() if row.replicas[0] in row.isr}
         if not candidates:
-            raise NothingToDo(
+            raise NothingToDoError(
                 "Nothing to do: all of these partitions are already led by their preferred leader."
             )
         if not electable:
@@ -109,21 +111,21 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         chosen: dict[str, list[int]] = {}
         for topic, index in electable:
             chosen.setdefault(topic, []).append(index)
-        return Draft(
+        return PlanDraft(
             ElectLeaders({topic: tuple(indexes) for topic, indexes in chosen.items()}),
-            request=f"ElectLeaders (preferred): {counted(len(electable), 'partition')}",
+            request=f"ElectLeaders (preferred): {format_count(len(electable), 'partition')}",
             undo="not possible. Leadership moves again automatically when a broker goes down.",
             facts=tuple(_plan_lines(electable)),
             warnings=tuple(_plan_warnings(candidates, electable)),
         )
 
-    def parameters(self, plan: Plan, change: ElectLeaders) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: ElectLeaders) -> Mapping[str, object]:
         """Return the affected partitions for the audit log."""
         return {"partitions": {topic: list(indexes) for topic, indexes in change.partitions.items()}}
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: ElectLeaders) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: ElectLeaders) -> ChangeEvidence:
         context.report_sent(plan)
-        timeout_s = context.timeout_s * SERVER_SHARE
+        timeout_s = context.timeout_s * SERVER_TIMEOUT_FRACTION
         results, lost = await context.await_response(
             context.admin.client.on_controller(
                 lambda link: elect_preferred(link, change.partitions, timeout_s=timeout_s), context.timeout_s
@@ -144,12 +146,12 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         )
         done = 0 if pending is UNKNOWN else len(requested) - len(pending) - len(rejected)
         summary = (
-            counted(done, "partition")
+            format_count(done, "partition")
             if done == len(requested)
-            else f"{done:,} of {counted(len(requested), 'partition')}"
+            else f"{done:,} of {format_count(len(requested), 'partition')}"
         )
         reason = "the current leaders cannot be read" if pending is UNKNOWN else "no leader has changed yet"
-        return Evidence(
+        return ChangeEvidence(
             lost,
             done > 0,
             done=f"Elected the preferred leader for {summary}.",
@@ -160,7 +162,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         )
 
 
-async def partitions_there(
+async def describe_partitions(
     admin: AdminClient, partitions: PartitionsToElect
 ) -> dict[tuple[str, int], Partition]:
     """Return the current metadata of the given partitions. Raises RequestError if any of them does not exist."""
@@ -221,7 +223,7 @@ def _plan_warnings(
     yield "Producers and consumers of these partitions will switch to another broker. Expect a short pause."
     skipped = len(candidates) - len(electable)
     if skipped:
-        yield f"Skipping {counted(skipped, 'partition')} whose preferred leader is not in sync."
+        yield f"Skipping {format_count(skipped, 'partition')} whose preferred leader is not in sync."
 
 
 def _format_failure(key: tuple[str, int], result: ChangeResult) -> str:
@@ -229,6 +231,6 @@ def _format_failure(key: tuple[str, int], result: ChangeResult) -> str:
     return f"{key[0]}-{key[1]}: {result.reason}"
 
 
-def partition_words(partitions: PartitionsToElect) -> tuple[str, ...]:
+def partition_args(partitions: PartitionsToElect) -> tuple[str, ...]:
     """Return the partitions as command-line arguments, such as `orders:0,1 payments:2`."""
     return tuple(f"{topic}:{','.join(map(str, indexes))}" for topic, indexes in partitions.items())

@@ -8,12 +8,18 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient, TopicWriter
-from ktui.adapters.changes.change import Change, DocumentedChange, Grant, Subject, SubjectKind
-from ktui.adapters.changes.endings import Evidence, acknowledged
+from ktui.adapters.changes.change import (
+    Change,
+    ChangeSubject,
+    DocumentedChange,
+    PermissionTemplate,
+    SubjectKind,
+)
+from ktui.adapters.changes.endings import ChangeEvidence, acknowledged_evidence
 from ktui.adapters.changes.extras import best_effort
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import ChangeStage, Draft, Impact, Plan
-from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft, TopicImpact
+from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription
@@ -22,12 +28,23 @@ from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
     RequestError,
-    UnknownOutcome,
+    UnknownOutcomeError,
 )
-from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult, at_line
-from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT, RecordTooLarge, SizeLimit, limit_of
-from ktui.adapters.typed.fields import Field, Now, each_line, positive_number, whole_number
-from ktui.adapters.typed.sizes import size_bytes
+from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult, line_prefix
+from ktui.adapters.records.writing.record_sizes import (
+    JAVA_LIMIT,
+    RecordTooLargeError,
+    SizeLimit,
+    record_size_limit,
+)
+from ktui.adapters.typed.fields import (
+    Field,
+    FieldTimeContext,
+    parse_positive_number,
+    parse_whole_number,
+    split_lines,
+)
+from ktui.adapters.typed.sizes import parse_size_bytes
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -39,19 +56,19 @@ awaited.
 """
 
 
-def _parse_size(text: str, now: Now) -> int:
+def _parse_size(text: str, now: FieldTimeContext) -> int:
     """Parse a positive size in bytes, such as `1000000`, `20M` or `1 GiB`."""
-    return positive_number(str(size_bytes(text)) if any(map(str.isalpha, text)) else text, now)
+    return parse_positive_number(str(parse_size_bytes(text)) if any(map(str.isalpha, text)) else text, now)
 
 
 KEY: Final = Field("key", "Key", "Use this key for every record.", option="--key", metavar="KEY", may_be_blank=True,
                    hint="empty: none")  # fmt: skip
 HEADERS: Final = Field("headers", "Headers", "Add this header to every record (repeatable).", option="--header",
-                       metavar="NAME=VALUE", is_many=True, split=each_line,
+                       metavar="NAME=VALUE", is_many=True, split=split_lines,
                        hint="NAME=VALUE, one per line")  # fmt: skip
 PARTITION: Final = Field("partition", "Partition",
       "Produce to this partition.  [default: chosen by key, like the Java producer]",
-                         option="--partition", metavar="P", read=whole_number, hint="empty: chosen by key")  # fmt: skip
+                         option="--partition", metavar="P", read=parse_whole_number, hint="empty: chosen by key")  # fmt: skip
 _INPUT_FIELDS: Final = (
     Field("key_separator", "Separator",
           "Split each line into key and value at the first SEP (\\t for a tab). Blank lines are skipped.",
@@ -87,7 +104,7 @@ _INPUT_FIELDS: Final = (
 
 @method_aliases(take="update_from")
 @dataclass
-class Tally:
+class ProduceProgress:
     """The progress of a produce operation. `landed` holds the acknowledged records by partition."""
 
     landed: dict[int, ProduceResult] = field(default_factory=dict)
@@ -115,7 +132,7 @@ class Produce(Change):
 
     topic: str
     records: Records = field(compare=False)
-    tally: Tally = field(compare=False, default_factory=Tally)
+    tally: ProduceProgress = field(compare=False, default_factory=ProduceProgress)
     origin: str = "standard input"
     """The source of the records, for the audit log."""
     seen: TopicDescription | None = field(compare=False, default=None)
@@ -129,7 +146,11 @@ class ProduceOperation(Operation[Produce]):
 
     name = "produce"
     change = Produce
-    uses = (DocumentedChange("produce records", "produce", Grant(AclOperation.WRITE, SubjectKind.TOPIC)),)
+    uses = (
+        DocumentedChange(
+            "produce records", "produce", PermissionTemplate(AclOperation.WRITE, SubjectKind.TOPIC)
+        ),
+    )
     done = "written to"
     fields = (
         Field("topic", "Topic", metavar="TOPIC", is_needed=True, is_here=True),
@@ -139,8 +160,8 @@ class ProduceOperation(Operation[Produce]):
         *_INPUT_FIELDS,
     )
 
-    def subject(self, change: Produce) -> Subject:
-        return Subject.topics(change.topic)
+    def subject(self, change: Produce) -> ChangeSubject:
+        return ChangeSubject.topics(change.topic)
 
     def command_args(self, change: Produce) -> tuple[str, ...]:
         return ("produce", change.topic)
@@ -148,23 +169,23 @@ class ProduceOperation(Operation[Produce]):
     def kafka_command_args(self, change: Produce) -> tuple[str, ...]:
         return ("kafka-console-producer.sh", "--topic", change.topic)
 
-    async def plan(self, context: PlanContext, change: Produce) -> Draft:
+    async def plan(self, context: PlanContext, change: Produce) -> PlanDraft:
         topic = await _require_topic(context.admin, change)
         leaderless = len(topic.leaderless)
         warning = (
-            f"{leaderless} of {counted(len(topic.partitions), 'partition')} {'is' if leaderless == 1 else 'are'} "
+            f"{leaderless} of {format_count(len(topic.partitions), 'partition')} {'is' if leaderless == 1 else 'are'} "
             "offline (no leader)."
         )
-        return Draft(
+        return PlanDraft(
             replace(change, seen=topic),
             request=f"Produce to {topic.name}, acknowledged by all in-sync replicas",
             undo="not possible. Produced records cannot be withdrawn.",
             receiver="the partition leaders",
             warnings=(warning,) if leaderless else (),
-            impact=Impact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
+            impact=TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
         )
 
-    def parameters(self, plan: Plan, change: Produce) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: Produce) -> Mapping[str, object]:
         """Return the source of the records for the audit log."""
         return {"origin": change.origin}
 
@@ -187,13 +208,13 @@ class ProduceOperation(Operation[Produce]):
         unknown = "" if not first else f"; {_first_unacknowledged_text(first)}"
         return f"Interrupted. {_written_count_text(change.tally)} to {change.topic}{unknown}."
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: Produce) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: Produce) -> ChangeEvidence:
         assert change.seen is not None
         writer = await context.admin.writer(change.seen)
         try:
             await writer.start()
             context.report_sent(plan)
-            limit = limit_of(change.topic, writer.largest_batch, change.largest_record)
+            limit = record_size_limit(change.topic, writer.largest_batch, change.largest_record)
             change.tally.limit = limit
             await _write_records(change, writer, limit)
         except AdapterError as error:
@@ -208,13 +229,13 @@ class ProduceOperation(Operation[Produce]):
                 await writer.close()
             finally:  # The task may be cancelled here too.
                 change.tally.update_from(writer)
-        return acknowledged(f"{_written_count_text(change.tally)} to {change.topic}.")
+        return acknowledged_evidence(f"{_written_count_text(change.tally)} to {change.topic}.")
 
 
 async def _write_records(change: Produce, writer: TopicWriter, limit: SizeLimit) -> None:
     """Write all the records and flush the writer.
 
-    Raises ConfigError or RecordTooLarge at the first invalid record, after writing the records before it.
+    Raises ConfigError or RecordTooLargeError at the first invalid record, after writing the records before it.
     """
     assert change.seen is not None
     count = len(change.seen.partitions)
@@ -227,7 +248,7 @@ async def _write_records(change: Produce, writer: TopicWriter, limit: SizeLimit)
             if limit.needs_compression(record):
                 await asyncio.to_thread(limit.check, record)
             await writer.put(record)
-    except (ConfigError, RecordTooLarge):
+    except (ConfigError, RecordTooLargeError):
         await writer.flush()
         raise
     await writer.flush()
@@ -238,11 +259,11 @@ def _check_partition(topic: str, record: NewRecord, count: int) -> None:
     if record.partition is not None and record.partition >= count:
         known = f"{count} partitions (0 to {count - 1})" if count > 1 else "one partition (0)"
         raise ConfigError(
-            f"{at_line(record.number)}partition {record.partition} does not exist: {topic} has {known}"
+            f"{line_prefix(record.number)}partition {record.partition} does not exist: {topic} has {known}"
         )
 
 
-def _handle_write_error(change: Produce, error: AdapterError) -> Evidence:
+def _handle_write_error(change: Produce, error: AdapterError) -> ChangeEvidence:
     """Return evidence of a partial or unknown outcome after an error, or re-raise the error.
 
     A rejection by the cluster is always raised, with the progress so far in its message. Other definite
@@ -257,19 +278,19 @@ def _handle_write_error(change: Produce, error: AdapterError) -> Evidence:
             raise AuthorizationError(error.code, error.name, text) from None
         case RequestError():
             raise RequestError(error.code, error.name, text) from None
-        case UnknownOutcome():
-            return Evidence(text, False)
+        case UnknownOutcomeError():
+            return ChangeEvidence(text, False)
     if not tally.records:
         raise error
     tally.stopped_by = error
-    return acknowledged(text, is_whole=False)
+    return acknowledged_evidence(text, is_whole=False)
 
 
 def _first_unacknowledged_text(first: int) -> str:
     return f"line {first} is the first unacknowledged record"
 
 
-def _written_count_text(tally: Tally) -> str:
+def _written_count_text(tally: ProduceProgress) -> str:
     """Return a phrase such as "Wrote 3 records"."""
     return f"Wrote {tally.records:,} record{'' if tally.records == 1 else 's'}"
 

@@ -12,28 +12,36 @@ from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
+    ChangeSubject,
     Confirmation,
     DocumentedChange,
-    Grant,
-    Need,
-    Subject,
+    PermissionRequirement,
+    PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import Evidence, with_sentence
+from ktui.adapters.changes.endings import ChangeEvidence, with_message
 from ktui.adapters.changes.extras import UNKNOWN, Unknown, best_effort
-from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import ChangeStage, Draft, OutcomeState, Plan
-from ktui.adapters.changes.reassignments.arrival import watch_moves, why_left
+from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, ChangeStage, OutcomeState, PlanDraft
+from ktui.adapters.changes.reassignments.arrival import explain_misplaced, wait_for_reassignments
 from ktui.adapters.changes.reassignments.copies import copy_warnings
-from ktui.adapters.changes.reassignments.hidden import Hidden, hidden_on
-from ktui.adapters.changes.reassignments.move_throttle import MoveThrottle, brokers_of
+from ktui.adapters.changes.reassignments.hidden import HiddenReplicasWarning, check_hidden_replicas
+from ktui.adapters.changes.reassignments.move_throttle import ReassignmentThrottle, involved_brokers
 from ktui.adapters.changes.reassignments.planner import Replicas
-from ktui.adapters.changes.reassignments.progress import running_moves
-from ktui.adapters.changes.reassignments.replicas_now import refuse_other_replicas, replicas_now
-from ktui.adapters.changes.reassignments.throttle import CLEAR, Throttled, look_at
-from ktui.adapters.changes.reassignments.wanted import MOVE_FIELDS, NOTHING_WANTED, WantedMoves
-from ktui.adapters.changes.topic_checks import counted
-from ktui.adapters.changes.topics.warnings import named_brokers
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.changes.reassignments.replicas_now import check_replicas_unchanged, fetch_replicas
+from ktui.adapters.changes.reassignments.throttle import (
+    CLEAR_THROTTLE_COMMAND,
+    ThrottleStatus,
+    fetch_throttle_status,
+)
+from ktui.adapters.changes.reassignments.wanted import (
+    EMPTY_REASSIGNMENT_REQUEST,
+    REASSIGN_FIELDS,
+    ReassignmentRequest,
+)
+from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.alter_reassignments import alter_reassignments
@@ -44,20 +52,20 @@ from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
     NoResponseError,
-    NothingToDo,
+    NothingToDoError,
     RequestError,
 )
 from ktui.adapters.typed.fields import Values
 from ktui.frozen import frozen
 
-MOST: Final = 1_000
+MAX_REASSIGNED_PARTITIONS: Final = 1_000
 """The maximum number of partitions per reassignment, so that a person can still review the plan."""
 _MAX_PLAN_LINES: Final = 400
 _GIGABYTE: Final = 1_000_000_000
 _LOW_THROTTLE: Final = 100_000
 """The rate in bytes per second below which the user may have forgotten a unit."""
 _NOTHING_TO_REASSIGN: Final = "Nothing to reassign: all replicas are already in place."
-_THROTTLE_REMAINS: Final = f"The throttle stays in place until you run: {CLEAR}"
+_THROTTLE_REMAINS: Final = f"The throttle stays in place until you run: {CLEAR_THROTTLE_COMMAND}"
 
 
 @frozen
@@ -71,7 +79,7 @@ class Reassign(Change):
     """Whether to wait for completion. The throttle is only removed when waiting."""
     drained: int | None = None
     """The broker that the reassignment is meant to empty, if any."""
-    wanted: WantedMoves = NOTHING_WANTED
+    wanted: ReassignmentRequest = EMPTY_REASSIGNMENT_REQUEST
     """The user's input, for as long as `moves` still has to be computed from it."""
     before: Mapping[TopicPartition, Replicas] | None = None
     """The replicas of each partition when the plan was made."""
@@ -86,29 +94,29 @@ class ReassignOperation(Operation[Reassign]):
         DocumentedChange(
             "reassign partitions",
             "partition reassign",
-            Grant(AclOperation.ALTER, SubjectKind.CLUSTER),
-            Grant(AclOperation.DESCRIBE, SubjectKind.TOPIC),
+            PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER),
+            PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.TOPIC),
         ),
     )
     done = "moved"
     reads_snapshot = True
     spares_internal = False
-    fields = MOVE_FIELDS
+    fields = REASSIGN_FIELDS
     intro = "Brokers are chosen by rack, then by load. You can review the plan first."
 
     def build_change(self, values: Values) -> Reassign:
-        wanted = WantedMoves(values["topics"], **dict([values["how"]]))
+        wanted = ReassignmentRequest(values["topics"], **dict([values["how"]]))
         if wanted.factor is not None and not wanted.topics:
             raise ConfigError("To change the replication factor, specify at least one topic.")
         return Reassign({}, values["throttle"], wanted=wanted)
 
     def check(self, change: Reassign) -> None:
         """Raise ConfigError if there are no moves or too many, or if the throttle or a replica list is invalid."""
-        if not change.moves and change.drained is None and change.wanted is NOTHING_WANTED:
+        if not change.moves and change.drained is None and change.wanted is EMPTY_REASSIGNMENT_REQUEST:
             raise ConfigError(_NOTHING_TO_REASSIGN)
-        if len(change.moves) > MOST:
+        if len(change.moves) > MAX_REASSIGNED_PARTITIONS:
             raise ConfigError(
-                f"At most {MOST:,} partitions can be reassigned at once, not {len(change.moves):,}. Reassign "
+                f"At most {MAX_REASSIGNED_PARTITIONS:,} partitions can be reassigned at once, not {len(change.moves):,}. Reassign "
                 "a few topics at a time."
             )
         if change.throttle is not None and change.throttle < 1:
@@ -119,15 +127,18 @@ class ReassignOperation(Operation[Reassign]):
                     f"The assignment for {topic}-{index} must list at least one broker, with no duplicates."
                 )
 
-    def subject(self, change: Reassign) -> Subject:
-        return Subject.topics(*dict.fromkeys(topic for topic, _ in change.moves))
+    def subject(self, change: Reassign) -> ChangeSubject:
+        return ChangeSubject.topics(*dict.fromkeys(topic for topic, _ in change.moves))
 
-    def required_permissions(self, change: Reassign) -> tuple[Need, ...]:
+    def required_permissions(self, change: Reassign) -> tuple[PermissionRequirement, ...]:
         """Return the required permissions, including AlterConfigs on the cluster and topics if a throttle is set."""
         needs = list(super().required_permissions(change))
         if change.throttle is not None:
-            needs.append(Need.cluster(AclOperation.ALTER_CONFIGS))
-            needs += [Need.topic(AclOperation.ALTER_CONFIGS, name) for name in self.subject(change).names]
+            needs.append(PermissionRequirement.cluster(AclOperation.ALTER_CONFIGS))
+            needs += [
+                PermissionRequirement.topic(AclOperation.ALTER_CONFIGS, name)
+                for name in self.subject(change).names
+            ]
         return tuple(needs)
 
     def confirmation(self, change: Reassign) -> Confirmation:
@@ -148,14 +159,16 @@ class ReassignOperation(Operation[Reassign]):
         throttle = () if change.throttle is None else ("--throttle", str(change.throttle))
         return ("kafka-reassign-partitions.sh", "--execute", "--reassignment-json-file", "FILE", *throttle)
 
-    async def plan(self, context: PlanContext, change: Reassign) -> Draft:
+    async def plan(self, context: PlanContext, change: Reassign) -> PlanDraft:
         hidden = None
         if change.drained is not None:
             topics = context.snapshot.topics
-            hidden = await hidden_on(context.admin, change.drained, lambda name: topics.get(name) is not None)
+            hidden = await check_hidden_replicas(
+                context.admin, change.drained, lambda name: topics.get(name) is not None
+            )
         if not change.moves:
             raise _nothing_to_reassign_error(hidden)
-        current = await replicas_now(context.admin, change.moves)
+        current = await fetch_replicas(context.admin, change.moves)
         down = sorted(
             {broker for new in change.moves.values() for broker in new} - context.identity.brokers.keys()
         )
@@ -163,16 +176,18 @@ class ReassignOperation(Operation[Reassign]):
             b for b in down if any(b in new and b not in current[key] for key, new in change.moves.items())
         ]
         if new_and_down:
-            text = (
-                f"Nothing was reassigned: {named_brokers(new_and_down)} not up and cannot receive replicas."
-            )
+            text = f"Nothing was reassigned: {brokers_with_verb(new_and_down)} not up and cannot receive replicas."
             raise RequestError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, "INVALID_REPLICA_ASSIGNMENT", text)
-        running = await best_effort(running_moves(context.admin, context.target.timeout_s))
-        throttled = await best_effort(look_at(context.admin, ())) if change.throttle is not None else UNKNOWN
-        busy = frozenset() if running is UNKNOWN else brokers_of(running.values())
-        return Draft(
+        running = await best_effort(fetch_reassignments(context.admin, context.target.timeout_s))
+        throttled = (
+            await best_effort(fetch_throttle_status(context.admin, ()))
+            if change.throttle is not None
+            else UNKNOWN
+        )
+        busy = frozenset() if running is UNKNOWN else involved_brokers(running.values())
+        return PlanDraft(
             replace(change, before=current),
-            request=f"AlterPartitionReassignments: {counted(len(change.moves), 'partition')}{_throttle_suffix(change)}",
+            request=f"AlterPartitionReassignments: {format_count(len(change.moves), 'partition')}{_throttle_suffix(change)}",
             undo="While the reassignment is running, cancel it. After it completes, reassign the partitions to "
             "their previous brokers, shown to the left of the arrows.",
             facts=tuple(_plan_lines(change, current)),
@@ -191,7 +206,7 @@ class ReassignOperation(Operation[Reassign]):
             ),
         )
 
-    def parameters(self, plan: Plan, change: Reassign) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: Reassign) -> Mapping[str, object]:
         """Return the new replica assignments and the throttle for the audit log."""
         moves = {f"{topic}-{index}": list(new) for (topic, index), new in change.moves.items()}
         return {"moves": moves, "throttle": change.throttle}
@@ -199,7 +214,7 @@ class ReassignOperation(Operation[Reassign]):
     async def recheck(self, admin: AdminClient, change: Reassign) -> None:
         """Raise RequestError if any partition's replicas have changed since planning."""
         if change.before is not None:
-            await refuse_other_replicas(admin, change.before)
+            await check_replicas_unchanged(admin, change.before)
 
     def interruption_message(self, change: Reassign, stage: ChangeStage) -> str:
         """Return the interruption message, with a reminder if a throttle may still be in place."""
@@ -210,9 +225,9 @@ class ReassignOperation(Operation[Reassign]):
             else f"{message} {_THROTTLE_REMAINS}"
         )
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: Reassign) -> Evidence:
-        current = await replicas_now(context.admin, change.moves)
-        throttle = MoveThrottle(context.admin, current, change.moves, context.timeout_s)
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: Reassign) -> ChangeEvidence:
+        current = await fetch_replicas(context.admin, change.moves)
+        throttle = ReassignmentThrottle(context.admin, current, change.moves, context.timeout_s)
         context.report_sent(plan)
         try:
             if change.throttle is not None:
@@ -229,7 +244,7 @@ class ReassignOperation(Operation[Reassign]):
         except AdapterError as error:
             notes = (await throttle.remove()).notes
             if notes:
-                raise with_sentence(error, " ".join((f"{str(error).rstrip('.')}.", *notes))) from error
+                raise with_message(error, " ".join((f"{str(error).rstrip('.')}.", *notes))) from error
             raise
         notes = tuple(f"Could not reassign {_format_failure(*item)}." for item in rejected.items())
         accepted = {key: new for key, new in change.moves.items() if key not in rejected}
@@ -246,7 +261,7 @@ class ReassignOperation(Operation[Reassign]):
         moves: dict[str, dict[int, Replicas | None]] = {}
         for (topic, index), new in change.moves.items():
             moves.setdefault(topic, {})[index] = new
-        timeout_s = context.timeout_s * SERVER_SHARE
+        timeout_s = context.timeout_s * SERVER_TIMEOUT_FRACTION
         return await context.await_response(
             context.admin.client.on_controller(
                 lambda link: alter_reassignments(link, moves, timeout_s=timeout_s), context.timeout_s
@@ -254,16 +269,16 @@ class ReassignOperation(Operation[Reassign]):
         )
 
 
-def _nothing_to_reassign_error(hidden: Hidden | None) -> RequestError:
+def _nothing_to_reassign_error(hidden: HiddenReplicasWarning | None) -> RequestError:
     """Return the error for a plan with no moves.
 
     `hidden` describes any replicas on a drained broker that the principal cannot see.
     """
     if hidden is None:
-        return NothingToDo(_NOTHING_TO_REASSIGN)
+        return NothingToDoError(_NOTHING_TO_REASSIGN)
     text = f"Nothing was reassigned: the broker has no replicas of topics that you can describe. {hidden.sentence}"
     if hidden.is_down:
-        return NothingToDo(text)
+        return NothingToDoError(text)
     return AuthorizationError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "TOPIC_AUTHORIZATION_FAILED", text)
 
 
@@ -271,25 +286,27 @@ async def _wait_for_completion(
     context: ApplyContext,
     change: Reassign,
     accepted: Mapping[TopicPartition, Replicas],
-    throttle: MoveThrottle,
+    throttle: ReassignmentThrottle,
     lost: str | None,
-) -> Evidence:
+) -> ChangeEvidence:
     """Wait for the reassignments to finish, remove the throttle and check where the partitions ended up."""
     try:
-        incomplete = await watch_moves(context, accepted, throttle)
+        incomplete = await wait_for_reassignments(context, accepted, throttle)
     except NoResponseError as error:
         notes = () if change.throttle is None else (_THROTTLE_REMAINS,)
-        return Evidence(str(error), False, unknown="The reassignments continue on the cluster.", notes=notes)
+        return ChangeEvidence(
+            str(error), False, unknown="The reassignments continue on the cluster.", notes=notes
+        )
     removal = await throttle.remove()
     if incomplete is UNKNOWN:
         text = "The reassignments are no longer running, but the current replica assignments cannot be read."
         # An accepted reassignment may have been cancelled since.
-        return Evidence(text, False, notes=removal.notes)
+        return ChangeEvidence(text, False, notes=removal.notes)
     hidden, moved = None, {topic for topic, _ in change.moves}
     if change.drained is not None:
-        hidden = await hidden_on(context.admin, change.drained, moved.__contains__)
-    text = f"Reassigned {counted(len(accepted) - len(incomplete), 'partition')}."
-    return Evidence(
+        hidden = await check_hidden_replicas(context.admin, change.drained, moved.__contains__)
+    text = f"Reassigned {format_count(len(accepted) - len(incomplete), 'partition')}."
+    return ChangeEvidence(
         lost,
         not incomplete,
         done=text,
@@ -299,7 +316,7 @@ async def _wait_for_completion(
         notes=(
             *removal.notes,
             *(() if hidden is None else (hidden.sentence,)),
-            *(() if lost else why_left(incomplete)),
+            *(() if lost else explain_misplaced(incomplete)),
         ),
     )
 
@@ -309,13 +326,13 @@ def _involved_brokers(change: Reassign, current: Mapping[TopicPartition, Replica
     return {broker for key, new in change.moves.items() for broker in (*current[key], *new)}
 
 
-def _started_evidence(change: Reassign, count: int, lost: str | None) -> Evidence:
+def _started_evidence(change: Reassign, count: int, lost: str | None) -> ChangeEvidence:
     """Return the evidence for a reassignment that was started without waiting for it to complete."""
-    return Evidence(
+    return ChangeEvidence(
         lost,
         False,
         unknown="It is unknown whether the reassignment has started.",
-        unseen=f"Started reassigning {counted(count, 'partition')}.",
+        unseen=f"Started reassigning {format_count(count, 'partition')}.",
         pending=OutcomeState.STARTED,
         notes=() if change.throttle is None else (_THROTTLE_REMAINS,),
     )
@@ -339,12 +356,12 @@ def _plan_warnings(
     copies = sum(len(set(new) - set(current[key])) for key, new in change.moves.items())
     if copies and change.throttle is None:
         yield (
-            f"{counted(copies, 'replica')} will be copied at full speed. Set a throttle to leave bandwidth for "
+            f"{format_count(copies, 'replica')} will be copied at full speed. Set a throttle to leave bandwidth for "
             "clients."
         )
     fewer = sum(len(new) < len(current[key]) for key, new in change.moves.items())
     if fewer:
-        yield f"{counted(fewer, 'partition')} will end up with fewer replicas."
+        yield f"{format_count(fewer, 'partition')} will end up with fewer replicas."
     already = 0 if running is UNKNOWN else len(change.moves.keys() & running.keys())
     if running is UNKNOWN:
         yield (
@@ -352,15 +369,15 @@ def _plan_warnings(
             "replaces the running one."
         )
     elif already:
-        yield f"This replaces the running reassignment of {counted(already, 'partition')}."
+        yield f"This replaces the running reassignment of {format_count(already, 'partition')}."
 
 
 def _down_broker_warnings(change: Reassign, down: list[int]) -> Iterator[str]:
     """Warn about replicas that will stay on brokers that are down. New replicas are never placed there."""
     if down:
         count = sum(not set(down).isdisjoint(new) for new in change.moves.values())
-        named = named_brokers(down).capitalize()
-        yield f"{named} down: replicas of {counted(count, 'partition')} will stay there, out of sync."
+        named = brokers_with_verb(down).capitalize()
+        yield f"{named} down: replicas of {format_count(count, 'partition')} will stay there, out of sync."
 
 
 def _throttle_suffix(change: Reassign) -> str:
@@ -376,7 +393,7 @@ def _format_failure(key: TopicPartition, result: ChangeResult) -> str:
 
 
 def _throttle_warnings(
-    change: Reassign, involved: set[int], throttles: Throttled | Unknown, busy: frozenset[int]
+    change: Reassign, involved: set[int], throttles: ThrottleStatus | Unknown, busy: frozenset[int]
 ) -> Iterator[str]:
     """Yield warnings about a very low rate, existing throttles and the removal of the throttle.
 
@@ -387,7 +404,7 @@ def _throttle_warnings(
     if change.throttle < _LOW_THROTTLE:
         hours = round(_GIGABYTE / change.throttle / 3_600)
         yield (
-            f"At {counted(change.throttle, 'byte')} per second, copying 1 GB takes {hours:,} hours. For 20 MB per "
+            f"At {format_count(change.throttle, 'byte')} per second, copying 1 GB takes {hours:,} hours. For 20 MB per "
             "second, use 20M."
         )
     brokers = {} if throttles is UNKNOWN else throttles.brokers
@@ -398,17 +415,17 @@ def _throttle_warnings(
         )
     replaced = sorted(involved & brokers.keys())
     if replaced:
-        yield f"{named_brokers(replaced).capitalize()} already throttled. This throttle replaces the existing one."
+        yield f"{brokers_with_verb(replaced).capitalize()} already throttled. This throttle replaces the existing one."
     if not change.waits:
         return
     to_restore = [broker for broker in replaced if broker not in busy]
     unknown_rate = [broker for broker in to_restore if brokers[broker] is None]
     if unknown_rate:
-        named = named_brokers(unknown_rate).capitalize()
+        named = brokers_with_verb(unknown_rate).capitalize()
         yield f"{named} throttled to an unknown rate, which cannot be restored afterwards."
     elif to_restore:
         yield "The previous throttle will be restored afterwards."
     yield (
         "Keep ktui running so that it can remove the throttle when the reassignment completes. Otherwise, run: "
-        f"{CLEAR}"
+        f"{CLEAR_THROTTLE_COMMAND}"
     )

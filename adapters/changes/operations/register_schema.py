@@ -10,21 +10,21 @@ from pathlib import PurePath
 from typing import Final
 
 from ktui.adapters.changes.change import DocumentedChange
-from ktui.adapters.changes.endings import Evidence, Proof
+from ktui.adapters.changes.endings import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
-from ktui.adapters.changes.plan import Draft, Plan
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
-from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
-from ktui.adapters.common.text_files import commented_json, read_text
+from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.text_files import parse_commented_json, read_text
 from ktui.adapters.records.decoding.schema_files import is_avro_only
-from ktui.adapters.schemas.check import Candidate, check
-from ktui.adapters.schemas.references import read_uses
+from ktui.adapters.schemas.check import CandidateSchema, check_compatibility
+from ktui.adapters.schemas.references import parse_references
 from ktui.adapters.schemas.subjects import (
-    NotInRegistry,
-    RegistryDeclined,
+    NotInRegistryError,
+    RegistryStatusError,
     SchemaReference,
-    Version,
-    in_thread,
+    SchemaVersion,
+    call_registry,
 )
 from ktui.adapters.typed.fields import Field, Values
 from ktui.frozen import frozen
@@ -32,14 +32,14 @@ from ktui.frozen import frozen
 _TYPE_BY_EXTENSION: Final = {".avsc": "AVRO", ".json": "JSON", ".proto": "PROTOBUF"}
 
 
-def kind_of(values: Values) -> str | None:
+def infer_schema_type(values: Values) -> str | None:
     """Return the schema type given by the user or implied by the file extension, or None if neither gives one.
 
     A `.json` file is inspected, because Avro schemas are often saved with that extension.
     """
     by_name = _TYPE_BY_EXTENSION.get(PurePath(values["file"]).suffix.lower())
     with suppress(ValueError, RecursionError):
-        if by_name == "JSON" and is_avro_only(commented_json(read_text(values["file"]))):
+        if by_name == "JSON" and is_avro_only(parse_commented_json(read_text(values["file"]))):
             by_name = "AVRO"
     return values["kind"] or by_name
 
@@ -80,7 +80,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
     )  # fmt: skip
 
     def build_change(self, values: Values) -> RegisterSchema:
-        kind = kind_of(values)
+        kind = infer_schema_type(values)
         if kind is None:
             raise ConfigError("Specify the schema type with --type: AVRO, JSON or PROTOBUF.")
         return super().build_change({**values, "kind": kind, "text": ""})
@@ -88,7 +88,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
     def with_files(self, change: RegisterSchema) -> RegisterSchema:
         """Return the change with the schema text read from its file and the references resolved."""
         return replace(
-            change, text=read_text(change.file), uses=read_uses(change.registry, change.references)
+            change, text=read_text(change.file), uses=parse_references(change.registry, change.references)
         )
 
     def command_args(self, change: RegisterSchema) -> tuple[str, ...]:
@@ -97,21 +97,21 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         address = ("--schema-registry", change.registry.url)
         return ("schema", "register", change.subject, change.file, *references, *address)
 
-    async def plan(self, context: PlanContext, change: RegisterSchema) -> Draft:
+    async def plan(self, context: PlanContext, change: RegisterSchema) -> PlanDraft:
         """Plan the registration. Raises RequestError if the schema is already registered or is incompatible."""
         prefix = f"{change.file} was not registered"
         latest = await _latest_version(change)
         existing_version = await _find_version(change, latest)
         if existing_version is not None:
-            raise NothingToDo(f"{prefix}: it is already version {existing_version} of {change.subject}.")
-        candidate = Candidate(change.text, change.kind, change.uses)
-        found = await in_thread(partial(check, change.registry, change.subject, candidate))
+            raise NothingToDoError(f"{prefix}: it is already version {existing_version} of {change.subject}.")
+        candidate = CandidateSchema(change.text, change.kind, change.uses)
+        found = await call_registry(partial(check_compatibility, change.registry, change.subject, candidate))
         if found.reason is not None:
             raise RequestError(
                 409, "INCOMPATIBLE", f"{prefix}: it violates {found.rule} compatibility: {found.reason}."
             )
         summary = "new subject" if latest is None else f"follows version {latest.number} ({found.rule})"
-        return Draft(
+        return PlanDraft(
             change,
             request=f"POST /subjects/{change.subject}/versions",
             receiver=change.registry.url,
@@ -119,30 +119,30 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
             facts=(f"{change.subject}   {summary}",),
         )
 
-    def parameters(self, plan: Plan, change: RegisterSchema) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: RegisterSchema) -> Mapping[str, object]:
         """Return the registry's URL, the plan's facts and the schema's file name for the audit log."""
         return {**super().parameters(plan, change), "file": change.file}
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: RegisterSchema) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: RegisterSchema) -> ChangeEvidence:
         latest = await _latest_version(change)
         kind, uses = _type_and_references(change, latest)
         context.report_sent(plan)
         send = partial(change.registry.register, change.subject, change.text, kind, uses)
         try:
-            schema, lost = await context.await_response(in_thread(send))
-        except (RegistryDeclined, NotInRegistry) as error:
+            schema, lost = await context.await_response(call_registry(send))
+        except (RegistryStatusError, NotInRegistryError) as error:
             raise RequestError(0, "REFUSED", f"{change.file} was not registered: {error}") from None
         found: list[int] = []
 
         async def is_registered() -> bool:
             number = await _find_version(change, latest)
             if number is None and schema is not None:
-                number = await in_thread(partial(change.registry.version_with_id, change.subject, schema))
+                number = await call_registry(partial(change.registry.version_with_id, change.subject, schema))
             found.extend(() if number is None else (number,))
             return number is not None
 
         is_seen = await context.wait_for_proof(Proof(True, is_registered))
-        return Evidence(
+        return ChangeEvidence(
             lost,
             is_seen,
             done=f"Registered {change.file} as version {found[-1]} of {change.subject}." if is_seen else "",
@@ -151,16 +151,16 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         )
 
 
-async def _latest_version(change: RegisterSchema) -> Version | None:
+async def _latest_version(change: RegisterSchema) -> SchemaVersion | None:
     """Return the subject's latest version, or None if the subject does not exist."""
     try:
-        return await in_thread(partial(change.registry.version, change.subject))
-    except NotInRegistry:
+        return await call_registry(partial(change.registry.version, change.subject))
+    except NotInRegistryError:
         return None
 
 
 def _type_and_references(
-    change: RegisterSchema, latest: Version | None
+    change: RegisterSchema, latest: SchemaVersion | None
 ) -> tuple[str, tuple[SchemaReference, ...]]:
     """Return the schema type and references to register, taking the latest version into account."""
     if latest is None:
@@ -168,9 +168,9 @@ def _type_and_references(
     return latest.kind, latest.uses if change.uses is None else change.uses
 
 
-async def _find_version(change: RegisterSchema, latest: Version | None) -> int | None:
+async def _find_version(change: RegisterSchema, latest: SchemaVersion | None) -> int | None:
     """Return the version number under which the subject already has this schema, or None."""
     kind, uses = _type_and_references(change, latest)
     beside = None if latest is None else latest.beside
     find = partial(change.registry.find, change.subject, change.text, kind, uses, beside=beside)
-    return await in_thread(find)
+    return await call_registry(find)

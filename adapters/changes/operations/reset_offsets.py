@@ -8,53 +8,53 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, Grant, SubjectKind
+from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.groups.coordinators import (
-    LIVE,
-    GroupThere,
+    ACTIVE_GROUP_CODES,
+    CurrentGroup,
+    fetch_group_or_new,
     find_group,
-    group_there,
-    group_there_or_new,
-    may_have_more,
-    part_text,
-    refuse_live,
-    refuse_share,
+    format_group_partition,
+    may_have_hidden_offsets,
+    reject_active_group,
+    reject_share_group,
+    require_group,
 )
 from ktui.adapters.changes.groups.offsets_file import read_offsets
 from ktui.adapters.changes.groups.offsets_operation import OffsetsOperation
 from ktui.adapters.changes.groups.partition_reads import (
+    preview_next_records,
     record_to_skip,
-    record_words,
-    refuse_without_times,
-    unread_words,
+    require_timestamps,
+    summarize_record,
 )
 from ktui.adapters.changes.groups.reset_change import (
-    FIELDS,
-    NEEDS_VALUE,
-    Move,
+    RESET_FIELDS,
+    TARGETS_WITH_VALUE,
+    PlannedOffset,
     ResetOffsets,
     ResetTarget,
-    reset_to_file,
+    reset_from_file,
 )
-from ktui.adapters.changes.mistaken_moments import refuse_moment
+from ktui.adapters.changes.mistaken_moments import reject_timestamp_offset
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.plan import Draft, Plan
-from ktui.adapters.changes.topic_checks import counted, topic_there
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.topic_checks import format_count, require_topic
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.errors import ConfigError, RequestError
-from ktui.adapters.dead_letters.masks import LetterMasks
+from ktui.adapters.dead_letters.masks import DeadLetterMasks
 from ktui.adapters.groups.requests.commit_offsets import commit_offsets
 from ktui.adapters.groups.requests.group_offsets import fetch_offsets
 from ktui.adapters.records.record import Record
-from ktui.adapters.typed.fields import Moment, Values
-from ktui.adapters.typed.moments import iso_utc, remark_of_future
+from ktui.adapters.typed.fields import Values, ZonedTimestamp
+from ktui.adapters.typed.moments import future_time_warning, iso_utc
 from ktui.frozen import frozen
 
 _NOT_FOUND: Final = -1
@@ -77,12 +77,12 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         DocumentedChange(
             "reset offsets",
             "group reset",
-            Grant(AclOperation.READ, SubjectKind.GROUP),
-            Grant(AclOperation.READ, SubjectKind.TOPIC),
+            PermissionTemplate(AclOperation.READ, SubjectKind.GROUP),
+            PermissionTemplate(AclOperation.READ, SubjectKind.TOPIC),
         ),
     )
     did = "reset"
-    fields = FIELDS
+    fields = RESET_FIELDS
     intro = "The group must have no active members. You can review the new offsets before they are committed."
 
     def build_change(self, values: Values) -> ResetOffsets:
@@ -90,7 +90,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         aim = ResetTarget(kind.replace("_", "-"))
         if aim is ResetTarget.FILE:
             return ResetOffsets(values["group"], aim, file=value)  # The file names the partitions.
-        if isinstance(value, Moment):
+        if isinstance(value, ZonedTimestamp):
             return ResetOffsets(values["group"], aim, value.ms, only, zone=value.zone)
         return ResetOffsets(values["group"], aim, 0 if value is True else value, only)
 
@@ -98,7 +98,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         """Return the change with the target offsets read from its file, if it names one."""
         if not change.file or change.listed:
             return change
-        return reset_to_file(
+        return reset_from_file(
             change.group, change.file, read_offsets(change.file, [change.group])[change.group]
         )
 
@@ -129,50 +129,52 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             *_target_args(change), *scope, "--execute",
         )  # fmt: skip
 
-    async def plan(self, context: PlanContext, change: ResetOffsets) -> Draft:
+    async def plan(self, context: PlanContext, change: ResetOffsets) -> PlanDraft:
         prefix = f"{change.group} was not changed"
         state = await _describe_group(context.admin, change)
-        refuse_share(state, prefix)
-        refuse_live(state, prefix)
+        reject_share_group(state, prefix)
+        reject_active_group(state, prefix)
         topics = await _describe_topics(context.admin, change, state.offsets)
         keys, warnings = _select_partitions(change, state.offsets, topics)
         if not keys:
             known = state.unseen or "it has no committed offsets"
             text = f"{prefix}: {known}. Specify a topic to set offsets for."
-            raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)
+            raise RequestError(ErrorCode.INVALID_REQUEST, error_code_name(ErrorCode.INVALID_REQUEST), text)
         targets = await _compute_target_offsets(context.admin, change, keys, topics, state.offsets)
         if change.aim is ResetTarget.OFFSET:
-            refuse_moment(change.value, targets.ends.values(), prefix, "--to-time")
+            reject_timestamp_offset(change.value, targets.ends.values(), prefix, "--to-time")
         moves = tuple(
-            Move(*key, state.offsets.get(key), offset)
+            PlannedOffset(*key, state.offsets.get(key), offset)
             for key, offset in targets.offsets.items()
             if state.offsets.get(key) != offset
         )
-        if not change.only and await may_have_more(context.admin, state):
+        if not change.only and await may_have_hidden_offsets(context.admin, state):
             warnings.append(_HIDDEN_OFFSETS_WARNING)
         stays = {key: offset for key, offset in targets.offsets.items() if state.offsets.get(key) == offset}
         positions = {(move.topic, move.index): move.after for move in moves[:_MAX_PLAN_LINES]}
-        describe = partial(record_words, masks=LetterMasks(context.target.mask_rules), zone=change.zone)
-        unread = await unread_words(context.admin, topics, positions, targets.ends, describe)
+        describe = partial(
+            summarize_record, masks=DeadLetterMasks(context.target.mask_rules), zone=change.zone
+        )
+        unread = await preview_next_records(context.admin, topics, positions, targets.ends, describe)
         skipped = (
-            f"{change.group} will skip {part_text(key)} offset {record.offset:,}: "
+            f"{change.group} will skip {format_group_partition(key)} offset {record.offset:,}: "
             f"{describe(record)}.{_gap_note(state.offsets[key], record.offset)}"
             for key, record in targets.skipped.items()
         )
-        return Draft(
+        return PlanDraft(
             replace(change, moves=moves, stays=stays),
-            request=f"OffsetCommit: {change.group}, {counted(len(moves), 'partition')}",
+            request=f"OffsetCommit: {change.group}, {format_count(len(moves), 'partition')}",
             undo=_NEW_GROUP_UNDO if state.is_new else _UNDO,
             warnings=(*_leading_warnings(change, state), *skipped, *warnings, *targets.warnings),
             facts=tuple(_plan_lines(moves, targets.ends, len(keys), unread)),
             receiver=state.coordinator_text,
         )
 
-    def parameters(self, plan: Plan, change: ResetOffsets) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: ResetOffsets) -> Mapping[str, object]:
         """Return the reset target and each partition's old and new offset for the audit log."""
         return {
             "aim": change.aim.value,
-            "value": change.value if change.aim in NEEDS_VALUE else None,
+            "value": change.value if change.aim in TARGETS_WITH_VALUE else None,
             "moves": [asdict(move) for move in change.moves],
         }
 
@@ -185,7 +187,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
 
     async def recheck(self, admin: AdminClient, change: ResetOffsets) -> None:
         """Raise RequestError if the group now has active members."""
-        refuse_live(await _describe_group(admin, change), f"{change.group} was not changed")
+        reject_active_group(await _describe_group(admin, change), f"{change.group} was not changed")
 
     def topics(self, change: ResetOffsets) -> Collection[str]:
         return change.topics
@@ -204,12 +206,12 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     def success_message(self, change: ResetOffsets) -> str:
         """Return the success message."""
         to = f" to {change.time_text}" if change.time_text else ""
-        return f"Reset the offsets of {change.group} in {counted(len(change.moves), 'partition')}{to}."
+        return f"Reset the offsets of {change.group} in {format_count(len(change.moves), 'partition')}{to}."
 
     def refusal_reason(self, key: TopicPartition, told: ChangeResult) -> str | None:
         """Return a failure reason if the group has gained members, or None for other errors."""
         del key
-        return "it now has active members" if told.code in LIVE else None
+        return "it now has active members" if told.code in ACTIVE_GROUP_CODES else None
 
 
 def _new_offsets(change: ResetOffsets) -> dict[TopicPartition, int]:
@@ -240,7 +242,7 @@ async def _describe_topics(
     """
     named = [name for name, _ in change.only]
     if named:
-        return {name: await topic_there(admin, name) for name in dict.fromkeys(named)}
+        return {name: await require_topic(admin, name) for name in dict.fromkeys(named)}
     return dict(await admin.describe_topics(list(dict.fromkeys(topic for topic, _ in offsets))))
 
 
@@ -258,7 +260,7 @@ def _select_partitions(
         wanted += [(name, index) for index in (sorted(existing) if indexes is None else indexes)]
     leaders = {(name, p.index): p.leader for name, topic in topics.items() for p in topic.partitions}
     keys = [key for key in dict.fromkeys(wanted) if leaders.get(key, -1) >= 0]
-    skipped = [part_text(key) for key in dict.fromkeys(wanted) if leaders.get(key, -1) < 0]
+    skipped = [format_group_partition(key) for key in dict.fromkeys(wanted) if leaders.get(key, -1) < 0]
     names = ", ".join(skipped[:5]) + (", …" if len(skipped) > 5 else "")
     return keys, [f"Skipping partitions that have no leader or no longer exist: {names}."] if skipped else []
 
@@ -288,7 +290,7 @@ async def _compute_target_offsets(
     if change.aim is ResetTarget.TIME:
         at_time = all_values(await client.list_offsets(keys, change.value, leaders))
     not_found = {key: first[key] for key, offset in at_time.items() if offset == _NOT_FOUND}
-    await refuse_without_times(admin, topics, not_found, end, f"{change.group} was not changed")
+    await require_timestamps(admin, topics, not_found, end, f"{change.group} was not changed")
     skipped: dict[TopicPartition, Record] = {}
     if change.aim is ResetTarget.SKIP:
         for key in keys:
@@ -314,7 +316,7 @@ async def _compute_target_offsets(
                 wanted = change.listed[key]
         targets[key] = min(max(wanted, first[key]), end[key])
         if targets[key] != wanted:
-            clamped.append(part_text(key))
+            clamped.append(format_group_partition(key))
     names = ", ".join(clamped[:5]) + (", …" if len(clamped) > 5 else "")
     warnings = (
         (f"The offset is out of range for {names}. The nearest valid offset will be used.",)
@@ -337,7 +339,7 @@ def _gap_note(committed: int, skipped: int) -> str:
 
 
 def _plan_lines(
-    moves: Sequence[Move],
+    moves: Sequence[PlannedOffset],
     ends: Mapping[TopicPartition, int],
     partition_count: int,
     next_records: Mapping[TopicPartition, str],
@@ -352,15 +354,15 @@ def _plan_lines(
     if len(moves) > _MAX_PLAN_LINES:
         yield f"and {len(moves) - _MAX_PLAN_LINES:,} more"
     if len(moves) < partition_count:
-        yield f"{counted(partition_count - len(moves), 'partition')} already at the target offset"
+        yield f"{format_count(partition_count - len(moves), 'partition')} already at the target offset"
 
 
-async def _describe_group(admin: AdminClient, change: ResetOffsets) -> GroupThere:
+async def _describe_group(admin: AdminClient, change: ResetOffsets) -> CurrentGroup:
     """Return the group's current state. A group that does not exist yet is allowed if the change names topics."""
     if change.only:
-        return await group_there_or_new(admin, change.group)
+        return await fetch_group_or_new(admin, change.group)
     try:
-        return await group_there(admin, change.group)
+        return await require_group(admin, change.group)
     except RequestError as error:
         if error.code != ErrorCode.GROUP_ID_NOT_FOUND:
             raise
@@ -368,12 +370,12 @@ async def _describe_group(admin: AdminClient, change: ResetOffsets) -> GroupTher
         raise RequestError(error.code, error.name, text) from None
 
 
-def _leading_warnings(change: ResetOffsets, state: GroupThere) -> Iterator[str]:
+def _leading_warnings(change: ResetOffsets, state: CurrentGroup) -> Iterator[str]:
     """Yield the warnings that are shown first: that the group will be created, and the target time."""
     if state.is_new:
         yield f"Group {change.group} does not exist and will be created. Check that the name is correct."
     if change.aim is ResetTarget.TIME:
-        yield (f"Target: first record at or after {change.time_text}.{remark_of_future(change.value)}")
+        yield (f"Target: first record at or after {change.time_text}.{future_time_warning(change.value)}")
 
 
 def _target_args(change: ResetOffsets) -> tuple[str, ...]:
@@ -382,7 +384,7 @@ def _target_args(change: ResetOffsets) -> tuple[str, ...]:
         return (f"--{change.aim.value}", iso_utc(change.value))
     if change.aim is ResetTarget.FILE:
         return (f"--{change.aim.value}", change.file)
-    value = (str(change.value),) if change.aim in NEEDS_VALUE else ()
+    value = (str(change.value),) if change.aim in TARGETS_WITH_VALUE else ()
     return (f"--{change.aim.value}", *value)
 
 

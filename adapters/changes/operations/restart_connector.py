@@ -10,8 +10,8 @@ from ktui.adapters.changes.connectors.running_operation import RunningOperation
 from ktui.adapters.changes.endings import Proof
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.operation import ApplyContext
-from ktui.adapters.changes.plan import Plan
-from ktui.adapters.common.errors import AdapterError, NothingToDo
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.common.errors import AdapterError, NothingToDoError
 from ktui.adapters.connectors.model import Connector
 
 
@@ -34,12 +34,12 @@ class RestartConnectorOperation(RunningOperation[RestartConnector]):
     no_undo = "not needed. The connector resumes from its last offsets."
 
     def check_state(self, found: Connector) -> None:
-        """Raise NothingToDo if neither the connector nor any of its tasks has failed."""
+        """Raise NothingToDoError if neither the connector nor any of its tasks has failed."""
         if not found.can_restart:
             text = f"Nothing was restarted: neither {found.name} nor any of its tasks has failed."
-            raise NothingToDo(text)
+            raise NothingToDoError(text)
 
-    async def send(self, context: ApplyContext, plan: Plan, change: RestartConnector) -> str | None:
+    async def send(self, context: ApplyContext, plan: ChangePlan, change: RestartConnector) -> str | None:
         """Send the restart request. Return the reason if its outcome is unknown, or None.
 
         Workers before 3.0 restart only the connector and return no body, so each failed task is then restarted

@@ -6,11 +6,11 @@ from typing import Final
 
 from ktui.adapters.changes.change import DocumentedChange
 from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
-from ktui.adapters.changes.connectors.running_operation import settled
-from ktui.adapters.changes.endings import Evidence
+from ktui.adapters.changes.connectors.running_operation import wait_until_settled
+from ktui.adapters.changes.endings import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext
-from ktui.adapters.changes.plan import Plan
-from ktui.adapters.connectors.model import BETWEEN, PAUSED, STOPPED, Connector
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.connectors.model import PAUSED, STOPPED, TRANSIENT_STATES, Connector
 
 _STILL_FAILED: Final = "The connector or one of its tasks has failed and will not run until it is restarted."
 
@@ -34,20 +34,20 @@ class ResumeConnectorOperation(ConnectorOperation[ResumeConnector]):
 
     def has_taken_effect(self, found: Connector | None) -> bool:
         """Return whether the connector has left the paused or stopped state and no task is paused."""
-        if found is None or found.state in (PAUSED, STOPPED, *BETWEEN):
+        if found is None or found.state in (PAUSED, STOPPED, *TRANSIENT_STATES):
             return False
         return all(task.state != PAUSED for task in found.tasks)
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: ResumeConnector) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: ResumeConnector) -> ChangeEvidence:
         """Resume the connector and wait for its state to settle.
 
         Its tasks may start a little later, and a connector with no work has none.
         """
         lost = await self.send(context, plan, change)
-        found = await settled(
+        found = await wait_until_settled(
             context, change, lambda found: bool(found.tasks) and self.has_taken_effect(found)
         )
-        return Evidence(
+        return ChangeEvidence(
             lost,
             self.has_taken_effect(found),
             done=f"{change.connector} is resumed.",

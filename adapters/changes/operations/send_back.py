@@ -13,39 +13,52 @@ from typing import Final
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
+    ChangeSubject,
     Confirmation,
     DocumentedChange,
-    Grant,
-    Need,
-    Subject,
+    PermissionRequirement,
+    PermissionTemplate,
     SubjectKind,
 )
 from ktui.adapters.changes.dead_letters import words
-from ktui.adapters.changes.dead_letters.choice import RATE, WAIT_S, Choice, SendBack, Tally, choose
-from ktui.adapters.changes.dead_letters.sending import GOES_ON, Sending
-from ktui.adapters.changes.endings import Evidence, acknowledged
-from ktui.adapters.changes.extras import best_effort, or_none
-from ktui.adapters.changes.groups.readers import readers_of
+from ktui.adapters.changes.dead_letters.choice import (
+    DEFAULT_SEND_RATE,
+    DEFAULT_TRIAL_WAIT_S,
+    SendBack,
+    SendBackProgress,
+    SendBackSelection,
+    select_dead_letters,
+)
+from ktui.adapters.changes.dead_letters.sending import RESUME_HINT, DeadLetterSender
+from ktui.adapters.changes.endings import ChangeEvidence, acknowledged_evidence
+from ktui.adapters.changes.extras import best_effort, unknown_to_none
+from ktui.adapters.changes.groups.readers import find_consuming_groups
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import ChangeStage, Draft, Plan
-from ktui.adapters.changes.topic_checks import counted, topic_there
+from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
+from ktui.adapters.changes.topic_checks import format_count, require_topic
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
 from ktui.adapters.client.requests.produce import is_authorized_for
 from ktui.adapters.common.errors import (
     AdapterError,
     ConfigError,
     NoResponseError,
-    NothingToDo,
+    NothingToDoError,
     RequestError,
-    UnknownOutcome,
+    UnknownOutcomeError,
 )
 from ktui.adapters.common.masking import Masks
-from ktui.adapters.dead_letters.journal import Ending, Journal, ending_of, journal_path, read_journal
+from ktui.adapters.dead_letters.journal import (
+    BatchOutcome,
+    Journal,
+    check_batch_outcome,
+    journal_path,
+    read_journal,
+)
 from ktui.adapters.dead_letters.topic_log import TopicLog
 from ktui.adapters.records.partitioning.partitioners import PARTITIONERS
-from ktui.adapters.typed.fields import Field, Now, whole_number
+from ktui.adapters.typed.fields import Field, FieldTimeContext, parse_whole_number
 
 _CAUSE_ID_PATTERN: Final = re.compile("[0-9a-f]{8}")
 _POSITION_PATTERN: Final = re.compile("([0-9]{1,9}):([0-9]{1,18})")
@@ -53,7 +66,7 @@ _MAX_RATE: Final = 1_000_000
 _MAX_WAIT_S: Final = 3_600
 
 
-def _parse_position(text: str, now: Now) -> tuple[int, int]:
+def _parse_position(text: str, now: FieldTimeContext) -> tuple[int, int]:
     """Parse `PARTITION:OFFSET`. Raises ValueError if the text has another format."""
     del now
     found = _POSITION_PATTERN.fullmatch(text)
@@ -71,8 +84,8 @@ class SendBackOperation(Operation[SendBack]):
         DocumentedChange(
             "send dead letters back",
             "dlq send-back",
-            Grant(AclOperation.READ, SubjectKind.TOPIC),
-            Grant(AclOperation.WRITE, SubjectKind.TOPIC),
+            PermissionTemplate(AclOperation.READ, SubjectKind.TOPIC),
+            PermissionTemplate(AclOperation.WRITE, SubjectKind.TOPIC),
         ),
     )
     done = "written to"
@@ -87,16 +100,16 @@ class SendBackOperation(Operation[SendBack]):
         Field("first", "Limit",
               "Send back only the N oldest dead letters that have not been sent back yet.", option="--first",
               metavar="N",
-              read=whole_number, hint="oldest first; empty: all not yet sent back"),
+              read=parse_whole_number, hint="oldest first; empty: all not yet sent back"),
         Field("rate", "Rate",
-              f"Maximum records per second.  [default: {RATE}]", option="--rate", metavar="N", read=whole_number,
-              first=str(RATE), hint="records per second"),
+              f"Maximum records per second.  [default: {DEFAULT_SEND_RATE}]", option="--rate", metavar="N", read=parse_whole_number,
+              first=str(DEFAULT_SEND_RATE), hint="records per second"),
         Field("to", "To", "Send to this topic instead of the source topic in the headers.", option="--to",
               metavar="TOPIC", hint="empty: each record's source topic"),
         Field("wait_s", "Wait",
               "How long to wait and see whether the first record of each cause fails again.  [default: "
-              f"{WAIT_S}]",
-              option="--wait", metavar="SECONDS", read=whole_number, first=str(WAIT_S),
+              f"{DEFAULT_TRIAL_WAIT_S}]",
+              option="--wait", metavar="SECONDS", read=parse_whole_number, first=str(DEFAULT_TRIAL_WAIT_S),
               hint="seconds to see if the first record fails again"),
         Field("keeps_timestamp", "Keep timestamps", "Keep each record's timestamp instead of using the current time.",
               option="--keep-timestamp", is_flag=True, hint="no: each record gets the current time"),
@@ -134,18 +147,20 @@ class SendBackOperation(Operation[SendBack]):
                 f"Cannot send dead letters from {change.topic} to the same topic. Choose a different target topic."
             )
 
-    def subject(self, change: SendBack) -> Subject:
+    def subject(self, change: SendBack) -> ChangeSubject:
         """Return the topics that will be written to, which are what the guards must check.
 
         They are only known after planning. Until then, this is the `to` topic or the dead-letter topic.
         """
         if change.choice is None:
-            return Subject.topics(change.to or change.topic)
-        return Subject.topics(*sorted(change.choice.by_target))
+            return ChangeSubject.topics(change.to or change.topic)
+        return ChangeSubject.topics(*sorted(change.choice.by_target))
 
-    def required_permissions(self, change: SendBack) -> tuple[Need, ...]:
+    def required_permissions(self, change: SendBack) -> tuple[PermissionRequirement, ...]:
         """Return the Write permission for each target topic. Planning has already proved Read access."""
-        return tuple(Need.topic(AclOperation.WRITE, name) for name in self.subject(change).names)
+        return tuple(
+            PermissionRequirement.topic(AclOperation.WRITE, name) for name in self.subject(change).names
+        )
 
     def confirmation(self, change: SendBack) -> Confirmation:
         return YES
@@ -159,10 +174,10 @@ class SendBackOperation(Operation[SendBack]):
             *(("--cause", cause) for cause in change.causes),
             ("--record", change.only and "{}:{}".format(*change.only)),
             ("--first", change.first),
-            ("--rate", None if change.rate == RATE else change.rate),
+            ("--rate", None if change.rate == DEFAULT_SEND_RATE else change.rate),
             ("--to", change.to),
             ("--partitioner", change.partitioner),
-            ("--wait", None if change.wait_s == WAIT_S else change.wait_s),
+            ("--wait", None if change.wait_s == DEFAULT_TRIAL_WAIT_S else change.wait_s),
         )
         flags = (
             ("--keep-timestamp", change.keeps_timestamp),
@@ -179,11 +194,11 @@ class SendBackOperation(Operation[SendBack]):
             "--execute",
         )
 
-    async def plan(self, context: PlanContext, change: SendBack) -> Draft:
+    async def plan(self, context: PlanContext, change: SendBack) -> PlanDraft:
         admin = context.admin
-        log = TopicLog(admin, await topic_there(admin, change.topic))
+        log = TopicLog(admin, await require_topic(admin, change.topic))
         if change.to is not None:
-            await topic_there(admin, change.to)
+            await require_topic(admin, change.to)
         choice = await _select_letters(context, change, log, skips_unwritable=True)
         if not choice.letters and any(target and target.is_unwritable for target in choice.targets.values()):
             # Nothing else is blocked, so show the whole plan and let the permission guard refuse it.
@@ -196,25 +211,30 @@ class SendBackOperation(Operation[SendBack]):
             ApiKey.INIT_PRODUCER_ID, check_authorization
         )
         readers = {
-            target.topic.name: or_none(
-                await best_effort(readers_of(admin, target.topic), within_s=context.target.timeout_s)
+            target.topic.name: unknown_to_none(
+                await best_effort(
+                    find_consuming_groups(admin, target.topic), within_s=context.target.timeout_s
+                )
             )
             for target in choice.written_to
         }
-        return Draft(
-            replace(change, choice=choice, tally=Tally(stop=change.tally.stop)),
-            request=f"Produce {words.letters(len(choice.letters))} from {change.topic}",
+        return PlanDraft(
+            replace(change, choice=choice, tally=SendBackProgress(stop=change.tally.stop)),
+            request=f"Produce {words.format_letter_count(len(choice.letters))} from {change.topic}",
             undo=f"Not possible: produced records cannot be recalled. The dead letters remain in {change.topic}.",
             receiver="the partition leaders",
-            facts=(*words.facts(change, choice), *words.retry_topics(choice, context.snapshot.topics)),
+            facts=(
+                *words.plan_facts(change, choice),
+                *words.retry_topic_hints(choice, context.snapshot.topics),
+            ),
             warnings=(
-                *words.warnings(change, choice, readers),
+                *words.plan_warnings(change, choice, readers),
                 *faults,
                 *_missing_cause_warnings(change, choice),
             ),
         )
 
-    def parameters(self, plan: Plan, change: SendBack) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: SendBack) -> Mapping[str, object]:
         """Return the topics, record counts, causes, rate and transactional ID for the audit log."""
         assert change.choice is not None
         return {
@@ -230,15 +250,15 @@ class SendBackOperation(Operation[SendBack]):
         """Raise RequestError if a target topic has been deleted or recreated since planning."""
         assert change.choice is not None
         for target in change.choice.written_to:
-            await topic_there(admin, target.topic.name, target.topic.id)
+            await require_topic(admin, target.topic.name, target.topic.id)
 
     def interruption_message(self, change: SendBack, stage: ChangeStage) -> str:
         """Return a message that says how many records were sent before the interruption."""
         if stage is ChangeStage.CHECKING:
             return super().interruption_message(change, stage)
-        return f"Interrupted. {_sent_summary(change)}. {GOES_ON}"
+        return f"Interrupted. {_sent_summary(change)}. {RESUME_HINT}"
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: SendBack) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: SendBack) -> ChangeEvidence:
         choice = change.choice
         assert choice is not None
         with contextlib.ExitStack() as stack:
@@ -253,7 +273,9 @@ class SendBackOperation(Operation[SendBack]):
                 raise ConfigError(
                     f"Cannot write the send-back journal {choice.journal}: {error.strerror}. Nothing was sent."
                 ) from None
-            sender = Sending(context, change, choice, await asyncio.to_thread(Journal, choice.journal))
+            sender = DeadLetterSender(
+                context, change, choice, await asyncio.to_thread(Journal, choice.journal)
+            )
             context.report_sent(plan)
             try:
                 await sender.run()
@@ -264,29 +286,31 @@ class SendBackOperation(Operation[SendBack]):
 
 async def _select_letters(
     context: PlanContext, change: SendBack, log: TopicLog, *, skips_unwritable: bool
-) -> Choice:
+) -> SendBackSelection:
     """Read the dead-letter topic and the journal of earlier runs, and select the dead letters to send."""
     spans = await log.spans()
     path = journal_path(context.state_folder, context.identity.cluster_id, log.name, log.id)
     firsts = {partition: span.start for partition, span in spans.items()}
-    choice = Choice(log.id, path, firsts, Masks(context.target.mask_rules), skips_unwritable=skips_unwritable)
+    choice = SendBackSelection(
+        log.id, path, firsts, Masks(context.target.mask_rules), skips_unwritable=skips_unwritable
+    )
     sent = await asyncio.to_thread(read_journal, path)
     if sent.last is not None:
-        ending = await ending_of(context.admin, sent.last)
-        if ending in (Ending.OPEN, Ending.UNTOLD):
+        ending = await check_batch_outcome(context.admin, sent.last)
+        if ending in (BatchOutcome.OPEN, BatchOutcome.UNTOLD):
             choice.broken_off = len(sent.last.letters), ending
-        sent.resolve_pending(is_stored=ending is Ending.COMMITTED)
+        sent.resolve_pending(is_stored=ending is BatchOutcome.COMMITTED)
     choice.history = sent.by_target
     if change.only is not None:
         partition, offset = change.only
         spans = {partition: range(offset, offset + 1)} if offset in spans.get(partition, ()) else {}
-    await choose(context.admin, change, choice, log.records(spans), sent.letters)
+    await select_dead_letters(context.admin, change, choice, log.records(spans), sent.letters)
     if change.only is None and len(choice.letters) != change.first:
         choice.unread = log.error_messages()
     return choice
 
 
-def _missing_cause_warnings(change: SendBack, choice: Choice) -> list[str]:
+def _missing_cause_warnings(change: SendBack, choice: SendBackSelection) -> list[str]:
     """Return a warning about requested cause IDs that match no dead letter.
 
     There is no warning if `first` ended the scan early, since the cause may appear later in the topic.
@@ -300,36 +324,42 @@ def _missing_cause_warnings(change: SendBack, choice: Choice) -> list[str]:
     )
 
 
-def _nothing_to_send_error(change: SendBack, choice: Choice, faults: tuple[str, ...]) -> AdapterError:
+def _nothing_to_send_error(
+    change: SendBack, choice: SendBackSelection, faults: tuple[str, ...]
+) -> AdapterError:
     """Return the error that explains why no dead letter can be sent."""
     if faults:
         return NoResponseError(" ".join(faults))
-    reasons = [*words.staying(choice), *_missing_cause_warnings(change, choice)]
+    reasons = [*words.unsendable_warnings(choice), *_missing_cause_warnings(change, choice)]
     if change.only is not None and not choice.met:
         reasons = ["{} has no matching dead letter at {}:{}.".format(change.topic, *change.only)]
     if reasons:
         return _invalid_request_error(" ".join(("Nothing can be sent back.", *reasons)))
     if choice.sent_before:
-        return NothingToDo(f"Nothing is left to send: {words.already_sent(change, choice)}")
-    return NothingToDo(f"{change.topic} contains no dead letters.")
+        return NothingToDoError(f"Nothing is left to send: {words.describe_already_sent(change, choice)}")
+    return NothingToDoError(f"{change.topic} contains no dead letters.")
 
 
 def _invalid_request_error(message: str) -> RequestError:
-    return RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), message)
+    return RequestError(ErrorCode.INVALID_REQUEST, error_code_name(ErrorCode.INVALID_REQUEST), message)
 
 
 def _sent_summary(change: SendBack, due: int | None = None) -> str:
     """Return a phrase such as "Sent 3 of 5 dead letters from orders-dlq back to orders"."""
     assert change.choice is not None
     sent = change.tally.sent
-    count = words.letters(sent) if due in (None, sent) else f"{sent:,} of {words.letters(due or 0)}"
+    count = (
+        words.format_letter_count(sent)
+        if due in (None, sent)
+        else f"{sent:,} of {words.format_letter_count(due or 0)}"
+    )
     return f"Sent {count} from {change.topic} back to {', '.join(sorted(change.choice.by_target))}"
 
 
-def _handle_send_error(change: SendBack, error: AdapterError, due: int) -> Evidence:
+def _handle_send_error(change: SendBack, error: AdapterError, due: int) -> ChangeEvidence:
     """Return the evidence for a run that an error ended. Re-raises the error if definitely nothing was sent."""
-    if isinstance(error, UnknownOutcome):
-        return Evidence(
+    if isinstance(error, UnknownOutcomeError):
+        return ChangeEvidence(
             f"{_sent_summary(change, due)} before an error occurred: {error}"
             if change.tally.sent
             else str(error),
@@ -339,13 +369,13 @@ def _handle_send_error(change: SendBack, error: AdapterError, due: int) -> Evide
         raise error
     if change.tally.sent == due:
         return _all_sent_evidence(change, (str(error),))
-    return acknowledged(
-        f"{_sent_summary(change, due)} before an error occurred: {str(error).rstrip('.')}. {GOES_ON}",
+    return acknowledged_evidence(
+        f"{_sent_summary(change, due)} before an error occurred: {str(error).rstrip('.')}. {RESUME_HINT}",
         is_whole=False,
     )
 
 
-def _all_sent_evidence(change: SendBack, notes: tuple[str, ...]) -> Evidence:
+def _all_sent_evidence(change: SendBack, notes: tuple[str, ...]) -> ChangeEvidence:
     """Return the evidence for a run that sent everything in its plan.
 
     The outcome is still partial if part of the topic could not be read or other dead letters could not be sent.
@@ -353,16 +383,16 @@ def _all_sent_evidence(change: SendBack, notes: tuple[str, ...]) -> Evidence:
     assert change.choice is not None
     if change.choice.unread:
         message = f"{_sent_summary(change)}, but there may be more. {' '.join(change.choice.unread)}"
-        return acknowledged(message, is_whole=False, notes=notes)
+        return acknowledged_evidence(message, is_whole=False, notes=notes)
     if change.choice.left and len(change.choice.letters) != change.first:
-        others = counted(change.choice.left.total(), "other dead letter")
-        return acknowledged(
+        others = format_count(change.choice.left.total(), "other dead letter")
+        return acknowledged_evidence(
             f"{_sent_summary(change)}. {others} could not be sent.", is_whole=False, notes=notes
         )
-    return acknowledged(f"{_sent_summary(change)}.", notes=notes)
+    return acknowledged_evidence(f"{_sent_summary(change)}.", notes=notes)
 
 
-def _build_evidence(change: SendBack, sender: Sending) -> Evidence:
+def _build_evidence(change: SendBack, sender: DeadLetterSender) -> ChangeEvidence:
     """Return the evidence for a run that ended without an error, explaining any dead letters that were not sent."""
     tally, notes = change.tally, tuple(sender.notes)
     sent = f"{_sent_summary(change, sender.due)}."
@@ -371,9 +401,9 @@ def _build_evidence(change: SendBack, sender: Sending) -> Evidence:
         consequence = ", so the rest were skipped" if tally.sent < sender.due else ""
         trial = "trial record for cause" if len(tally.came_back) == 1 else "trial records for causes"
         message = f"{sent} The {trial} {causes} failed again{consequence}. Fix the failure, then try again."
-        return acknowledged(message, is_whole=False, notes=notes)
+        return acknowledged_evidence(message, is_whole=False, notes=notes)
     if tally.sent == sender.due:
         return _all_sent_evidence(change, notes)
     reason = "The rest could not be sent." if sender.left else "The rest are no longer in the topic."
     reason = "The run was stopped before the rest were sent." if tally.stop.is_set() else reason
-    return acknowledged(f"{sent} {reason}", is_whole=False, notes=notes)
+    return acknowledged_evidence(f"{sent} {reason}", is_whole=False, notes=notes)

@@ -7,19 +7,19 @@ from functools import partial
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
-from ktui.adapters.changes.endings import Evidence, Proof
+from ktui.adapters.changes.endings import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
-from ktui.adapters.changes.plan import Draft, Plan
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.schemas.schema_operation import (
     ALL_SUBJECTS,
     SchemaChange,
     SchemaOperation,
-    changed_meanwhile,
+    subject_modified_error,
 )
-from ktui.adapters.changes.shell import ktui_line
-from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
-from ktui.adapters.schemas.rules import INHERITED, NO_RULE, RULES
-from ktui.adapters.schemas.subjects import NotInRegistry, RegistryDeclined, in_thread
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.schemas.rules import COMPATIBILITY_LEVELS, INHERITED, NO_COMPATIBILITY
+from ktui.adapters.schemas.subjects import NotInRegistryError, RegistryStatusError, call_registry
 from ktui.adapters.typed.fields import Field, Values
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
@@ -28,7 +28,7 @@ from ktui.frozen import frozen
 @method_aliases(now="read_current_level")
 @frozen
 class SetCompatibility(SchemaChange):
-    """A request to set a compatibility level. `rule` is one of `RULES`, or `INHERITED` to use the global level."""
+    """A request to set a compatibility level. `rule` is one of `COMPATIBILITY_LEVELS`, or `INHERITED` to use the global level."""
 
     rule: str
     before: str | None = None
@@ -58,8 +58,8 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
         Field("is_for_all", "For all subjects", is_flag=True, is_for_form=True,
               hint="yes: set the global compatibility level"),
         Field("rule", "Compatibility",
-              f"Set the level to one of {', '.join(RULES)}, or to {INHERITED} to use the global level.", option="--set",
-              metavar="LEVEL", choices=(*RULES, INHERITED), hint=f"{INHERITED}: use the global level"),
+              f"Set the level to one of {', '.join(COMPATIBILITY_LEVELS)}, or to {INHERITED} to use the global level.", option="--set",
+              metavar="LEVEL", choices=(*COMPATIBILITY_LEVELS, INHERITED), hint=f"{INHERITED}: use the global level"),
     )  # fmt: skip
     typed_again = (
         "TEXT",
@@ -73,15 +73,15 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
 
     def check(self, change: SetCompatibility) -> None:
         """Raise ConfigError if the level is not valid for this subject or registry."""
-        known = RULES if change.subject is None else (*RULES, INHERITED)
+        known = COMPATIBILITY_LEVELS if change.subject is None else (*COMPATIBILITY_LEVELS, INHERITED)
         if change.rule not in known:
             raise ConfigError(
                 f"{change.rule} is not a valid compatibility level for {change.text}. Use one of: "
                 f"{', '.join(known)}."
             )
-        if change.subject is not None and change.rule == NO_RULE and change.registry.is_apicurio:
+        if change.subject is not None and change.rule == NO_COMPATIBILITY and change.registry.is_apicurio:
             raise ConfigError(
-                f"Apicurio supports {NO_RULE} only as the global level. Use {INHERITED} to inherit the global "
+                f"Apicurio supports {NO_COMPATIBILITY} only as the global level. Use {INHERITED} to inherit the global "
                 "level."
             )
 
@@ -100,17 +100,17 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
             change.registry.url,
         )
 
-    async def plan(self, context: PlanContext, change: SetCompatibility) -> Draft:
-        current = await in_thread(change.read_current_level)
+    async def plan(self, context: PlanContext, change: SetCompatibility) -> PlanDraft:
+        current = await call_registry(change.read_current_level)
         if current == change.rule:
-            raise NothingToDo(
+            raise NothingToDoError(
                 f"Nothing was changed: the compatibility level of {change.text} is already {current}."
             )
         if change.rule == INHERITED:
             await _check_no_settings_are_lost(change)
-        global_level = await in_thread(change.registry.global_compatibility)
+        global_level = await call_registry(change.registry.global_compatibility)
         warnings = []
-        if change.rule == NO_RULE:
+        if change.rule == NO_COMPATIBILITY:
             warnings.append(
                 "This allows any schema to be registered, including schemas that break consumers."
             )
@@ -126,28 +126,30 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
         def describe(rule: str) -> str:
             return f"{global_level} (global level)" if rule == INHERITED else rule
 
-        return Draft(
+        return PlanDraft(
             replace(change, before=current),
             request=f"PUT /config{'' if change.subject is None else f'/{change.subject}'}: {change.rule}",
             receiver=change.registry.url,
-            undo=ktui_line(self.command_args(replace(change, rule=current)), context.target),
+            undo=format_ktui_command(self.command_args(replace(change, rule=current)), context.target),
             facts=(f"{change.text}   {describe(current)} → {describe(change.rule)}",),
             warnings=tuple(warnings),
         )
 
     async def recheck(self, admin: AdminClient, change: SetCompatibility) -> None:
         """Raise RequestError if the level has changed since planning."""
-        if await in_thread(change.read_current_level) != change.before:
-            raise changed_meanwhile(change.text, "changed")
+        if await call_registry(change.read_current_level) != change.before:
+            raise subject_modified_error(change.text, "changed")
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: SetCompatibility) -> Evidence:
+    async def apply(
+        self, context: ApplyContext, plan: ChangePlan, change: SetCompatibility
+    ) -> ChangeEvidence:
         context.report_sent(plan)
         level = None if change.rule == INHERITED else change.rule
         try:
             _, lost = await context.await_response(
-                in_thread(partial(change.registry.set_compatibility, change.subject, level))
+                call_registry(partial(change.registry.set_compatibility, change.subject, level))
             )
-        except (RegistryDeclined, NotInRegistry) as error:
+        except (RegistryStatusError, NotInRegistryError) as error:
             hint = (
                 ""
                 if level
@@ -156,9 +158,11 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
             )
             raise RequestError(0, "REFUSED", f"{change.text} was not changed: {error}.{hint}") from None
 
-        return Evidence(
+        return ChangeEvidence(
             lost,
-            await context.wait_for_proof(Proof(change.rule, lambda: in_thread(change.read_current_level))),
+            await context.wait_for_proof(
+                Proof(change.rule, lambda: call_registry(change.read_current_level))
+            ),
             done=f"Set the compatibility level of {change.text} to {level or 'the global level'}.",
             unknown=f"It is unknown whether {change.text} was changed.",
             unseen=f"The registry accepted {change.rule}, but does not report it yet.",
@@ -170,8 +174,8 @@ async def _check_no_settings_are_lost(change: SetCompatibility) -> None:
 
     Registries before Confluent 8 delete them together.
     """
-    other_settings = await in_thread(partial(change.registry.other_config_keys, change.subject or ""))
-    if other_settings and not await in_thread(change.registry.can_reset_compatibility):
+    other_settings = await call_registry(partial(change.registry.other_config_keys, change.subject or ""))
+    if other_settings and not await call_registry(change.registry.can_reset_compatibility):
         text = (
             f"{change.text} was not changed: before Confluent 8, removing a compatibility level also removes "
             f"{', '.join(other_settings)}. Set an explicit level instead."
@@ -181,7 +185,7 @@ async def _check_no_settings_are_lost(change: SetCompatibility) -> None:
 
 async def _subject_exists(change: SetCompatibility) -> bool:
     try:
-        await in_thread(partial(change.registry.version_numbers, change.subject or ""))
-    except NotInRegistry:
+        await call_registry(partial(change.registry.version_numbers, change.subject or ""))
+    except NotInRegistryError:
         return False
     return True

@@ -14,7 +14,7 @@ from ktui.adapters.changes.connectors.offsets_operation import (
 )
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.connectors.offsets import parse_offsets, read_offsets, with_typed
+from ktui.adapters.connectors.offsets import merge_offsets, parse_offsets, read_offsets
 from ktui.adapters.typed.fields import Field, Values
 
 
@@ -43,7 +43,7 @@ class SetConnectorOffsetsOperation(ConnectorOffsetsOperation[SetConnectorOffsets
 
     def build_change(self, values: Values) -> SetConnectorOffsets:
         saved = read_offsets(values["file"]) if values["file"] else ()
-        offsets = with_typed(saved, parse_offsets(values["typed"]))
+        offsets = merge_offsets(saved, parse_offsets(values["typed"]))
         return SetConnectorOffsets(values["worker"], values["connector"], offsets)
 
     def check(self, change: SetConnectorOffsets) -> None:

@@ -7,36 +7,36 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.acls.model import Quota
-from ktui.adapters.acls.quota_limits import BY_KEY, limits_text, name_of
-from ktui.adapters.acls.quota_order import ADDRESS, USER, Entity, closer, is_for_others
+from ktui.adapters.acls.quota_limits import BY_KEY, limits_text, quota_display_name
+from ktui.adapters.acls.quota_order import ADDRESS, USER, Entity, is_default_entity, overriding_quotas
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, Grant, SubjectKind
+from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.plan import Draft
-from ktui.adapters.changes.quotas.kafka_words import kafka_quota_words
+from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.quotas.kafka_words import kafka_quota_command
 from ktui.adapters.changes.quotas.quota_fields import (
-    TO_SET,
-    WHOSE,
-    entity_of,
-    entity_words,
-    limit_words,
-    limits_of,
+    ENTITY_FIELDS,
+    QUOTA_FIELDS,
+    entity_from_values,
+    limits_from_values,
+    quota_entity_args,
+    quota_limit_args,
 )
 from ktui.adapters.changes.quotas.quota_operation import (
     Limits,
     QuotaChange,
     QuotaOperation,
-    difference,
-    limits_now,
-    quotas_now,
-    quotas_text,
-    reach_text,
-    share_text,
-    what_holds_then,
+    describe_quota_scope,
+    fallback_quota_warnings,
+    fetch_all_quotas,
+    format_quota_list,
+    limits_for_entity,
+    per_broker_notes,
+    quota_diff_lines,
 )
-from ktui.adapters.changes.shell import ktui_line
+from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.common.errors import ConfigError, NothingToDo
+from ktui.adapters.common.errors import ConfigError, NothingToDoError
 from ktui.adapters.typed.fields import Values
 from ktui.frozen import frozen
 
@@ -54,14 +54,16 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
     name = "set-quota"
     change = SetQuota
     uses = (
-        DocumentedChange("set quotas", "quota set", Grant(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER)),
+        DocumentedChange(
+            "set quotas", "quota set", PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER)
+        ),
     )
-    fields = (*WHOSE, *TO_SET)
+    fields = (*ENTITY_FIELDS, *QUOTA_FIELDS)
     done = "changed"
     did = "Set"
 
     def build_change(self, values: Values) -> SetQuota:
-        return SetQuota(entity_of(values), limits_of(values))
+        return SetQuota(entity_from_values(values), limits_from_values(values))
 
     def check(self, change: SetQuota) -> None:
         """Raise ConfigError if the entity is invalid, no quota is given or a quota does not apply to the entity."""
@@ -72,16 +74,16 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
         for key in change.limits:
             if key in BY_KEY and BY_KEY[key].is_of_addresses is not is_address:
                 entity_kind = "IP addresses" if is_address else "users or clients"
-                raise ConfigError(f"The {name_of(key)} quota does not apply to {entity_kind}.")
+                raise ConfigError(f"The {quota_display_name(key)} quota does not apply to {entity_kind}.")
 
     def confirmation(self, change: SetQuota) -> Confirmation:
         return YES
 
     def command_args(self, change: SetQuota) -> tuple[str, ...]:
-        return ("quota", "set", *entity_words(change.entity), *limit_words(change.limits))
+        return ("quota", "set", *quota_entity_args(change.entity), *quota_limit_args(change.limits))
 
     def kafka_command_args(self, change: SetQuota) -> tuple[str, ...]:
-        return kafka_quota_words(change.entity, change.limits)
+        return kafka_quota_command(change.entity, change.limits)
 
     def describe_limits(self, change: SetQuota) -> str:
         return limits_text(change.limits)
@@ -90,24 +92,24 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
         """Return the requested quota values."""
         return change.limits
 
-    async def plan(self, context: PlanContext, change: SetQuota) -> Draft:
-        quotas = await quotas_now(context.admin)
-        before = limits_now(quotas, change.entity)
+    async def plan(self, context: PlanContext, change: SetQuota) -> PlanDraft:
+        quotas = await fetch_all_quotas(context.admin)
+        before = limits_for_entity(quotas, change.entity)
         new = {key: value for key, value in change.limits.items() if before.get(key) != value}
         if not new:
-            raise NothingToDo(f"{self.not_done_text(change)}: it already has these quotas.")
+            raise NothingToDoError(f"{self.not_done_text(change)}: it already has these quotas.")
         planned = replace(change, limits=new, before=before)
         inverse = replace(change, limits={key: before.get(key) for key in new})
-        scope = reach_text(change.entity)
-        is_default = is_for_others(change.entity)
-        return Draft(
+        scope = describe_quota_scope(change.entity)
+        is_default = is_default_entity(change.entity)
+        return PlanDraft(
             planned,
             request=f"AlterClientQuotas: {self.subject(change).text}",
-            undo=ktui_line(self.command_args(inverse), context.target),
+            undo=format_ktui_command(self.command_args(inverse), context.target),
             facts=(
-                *difference(before, new),
+                *quota_diff_lines(before, new),
                 *(() if is_default else (scope,)),
-                *share_text(new, len(context.identity.brokers)),
+                *per_broker_notes(new, len(context.identity.brokers)),
             ),
             warnings=(*((scope,) if is_default else ()), *_plan_warnings(change.entity, before, new, quotas)),
         )
@@ -121,9 +123,9 @@ def _plan_warnings(
     if user.startswith(_PRINCIPAL_PREFIX):
         yield f"{user} will not match any user: quotas use user names without the {_PRINCIPAL_PREFIX} prefix."
     for key, value in new.items():
-        others = [] if value is None else list(closer(entity, key, quotas))
+        others = [] if value is None else list(overriding_quotas(entity, key, quotas))
         if others:
-            yield f"A more specific {name_of(key)} quota takes precedence: {quotas_text(key, others)}."
+            yield f"A more specific {quota_display_name(key)} quota takes precedence: {format_quota_list(key, others)}."
     if any(value is not None and value < before.get(key, value + 1) for key, value in new.items()):
         yield "Clients that exceed the new quota will be throttled immediately."
-    yield from what_holds_then(entity, new, quotas)
+    yield from fallback_quota_warnings(entity, new, quotas)

@@ -8,45 +8,45 @@ from collections.abc import Collection, Iterator
 from dataclasses import field, replace
 from typing import Final
 
-from ktui.adapters.acls.requests.scram_users import SHA_512, credential_of, set_credential
-from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, Grant, SubjectKind
+from ktui.adapters.acls.requests.scram_users import SHA_512, derive_credential, set_credential
+from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.plan import Draft
-from ktui.adapters.changes.shell import ktui_line
+from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.changes.users.credentials import (
     MECHANISMS,
     USER,
     CredentialsChange,
     CredentialsOperation,
     Iterations,
-    credentials_now,
-    mechanism,
-    mechanism_words,
+    describe_credentials,
+    mechanism_options,
+    parse_mechanism,
 )
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.typed.fields import Field, Now, whole_number
+from ktui.adapters.typed.fields import Field, FieldTimeContext, parse_whole_number
 from ktui.frozen import frozen
 
-LEAST: Final = 4_096
-MOST: Final = 16_384
+MIN_ITERATIONS: Final = 4_096
+MAX_ITERATIONS: Final = 16_384
 """The highest SCRAM iteration count that brokers accept."""
 _PRINCIPAL_PREFIX: Final = "User:"
-_RANGE_MESSAGE: Final = f"must be from {LEAST:,} to {MOST:,}"
+_RANGE_MESSAGE: Final = f"must be from {MIN_ITERATIONS:,} to {MAX_ITERATIONS:,}"
 
 
-def iterations(text: str, now: Now) -> int:
+def parse_iterations(text: str, now: FieldTimeContext) -> int:
     """Parse a SCRAM iteration count. Raises ValueError if it is outside the range that brokers accept."""
-    count = whole_number(text, now)
-    if not LEAST <= count <= MOST:
+    count = parse_whole_number(text, now)
+    if not MIN_ITERATIONS <= count <= MAX_ITERATIONS:
         raise ValueError(_RANGE_MESSAGE)
     return count
 
 
-def secret(text: str, now: Now) -> Secret:
+def parse_secret(text: str, now: FieldTimeContext) -> Secret:
     """Wrap a typed password in a `Secret`."""
     del now
     return Secret(text)
@@ -67,19 +67,21 @@ class SetUserOperation(CredentialsOperation[SetUser]):
     name = "set-user"
     change = SetUser
     uses = (
-        DocumentedChange("set SCRAM credentials", "user set", Grant(AclOperation.ALTER, SubjectKind.CLUSTER)),
+        DocumentedChange(
+            "set SCRAM credentials", "user set", PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER)
+        ),
     )
     fields = (
         USER,
-        Field("password", "Password", option="--password", read=secret, is_needed=True, is_secret=True),
+        Field("password", "Password", option="--password", read=parse_secret, is_needed=True, is_secret=True),
         Field("mechanisms", "Mechanism",
               "SCRAM mechanism (repeatable).  [default: the user's current mechanisms, or SCRAM-SHA-512 "
               "for a new user]",
-              option="--mechanism", metavar="SCRAM-SHA-256|SCRAM-SHA-512", read=mechanism, is_many=True,
+              option="--mechanism", metavar="SCRAM-SHA-256|SCRAM-SHA-512", read=parse_mechanism, is_many=True,
               hint="empty: unchanged, or SCRAM-SHA-512 for a new user"),
         Field("iterations", "Iterations",
               "Iteration count, from 4096 to 16384.  [default: unchanged, or 4096 for a new user]",
-              option="--iterations", metavar="N", read=iterations, hint="empty: unchanged, or 4096 for a new user"),
+              option="--iterations", metavar="N", read=parse_iterations, hint="empty: unchanged, or 4096 for a new user"),
     )  # fmt: skip
     done = "changed"
     unknown = "It is unknown whether the password of {} was set. It is safe to set it again."
@@ -89,7 +91,7 @@ class SetUserOperation(CredentialsOperation[SetUser]):
         super().check(change)
         if not change.password:
             raise ConfigError("A password is required.")
-        if change.iterations is not None and not LEAST <= change.iterations <= MOST:
+        if change.iterations is not None and not MIN_ITERATIONS <= change.iterations <= MAX_ITERATIONS:
             raise ConfigError(f"The iteration count {_RANGE_MESSAGE}, not {change.iterations:,}.")
 
     def confirmation(self, change: SetUser) -> Confirmation:
@@ -97,7 +99,7 @@ class SetUserOperation(CredentialsOperation[SetUser]):
 
     def command_args(self, change: SetUser) -> tuple[str, ...]:
         count = () if change.iterations is None else ("--iterations", str(change.iterations))
-        return ("user", "set", change.user, *mechanism_words(change.mechanisms), *count)
+        return ("user", "set", change.user, *mechanism_options(change.mechanisms), *count)
 
     def kafka_command_args(self, change: SetUser) -> tuple[str, ...]:
         after = self.expected_iterations(change, change.mechanisms)
@@ -105,12 +107,12 @@ class SetUserOperation(CredentialsOperation[SetUser]):
         entity_args = ("--entity-type", "users", "--entity-name", change.user)
         return ("kafka-configs.sh", "--alter", *entity_args, "--add-config", settings)
 
-    async def plan(self, context: PlanContext, change: SetUser) -> Draft:
-        before = await credentials_now(context.admin, change.user)
+    async def plan(self, context: PlanContext, change: SetUser) -> PlanDraft:
+        before = await describe_credentials(context.admin, change.user)
         names = change.mechanisms or tuple(name for name in before if name in MECHANISMS) or (SHA_512,)
         change = replace(change, mechanisms=tuple(dict.fromkeys(names)), before=before)
         after = self.expected_iterations(change, change.mechanisms)
-        return Draft(
+        return PlanDraft(
             change,
             request=f"AlterUserScramCredentials: set {change.user}",
             undo=_undo_text(change, context),
@@ -121,12 +123,14 @@ class SetUserOperation(CredentialsOperation[SetUser]):
     def expected_iterations(self, change: SetUser, mechanisms: Collection[str]) -> Iterations:
         before = change.before or {}
         return {
-            name: change.iterations or min(max(before.get(name, LEAST), LEAST), MOST) for name in mechanisms
+            name: change.iterations
+            or min(max(before.get(name, MIN_ITERATIONS), MIN_ITERATIONS), MAX_ITERATIONS)
+            for name in mechanisms
         }
 
     async def send(self, link: Link, change: SetUser, mechanism: str) -> ChangeResult:
         count = self.expected_iterations(change, (mechanism,))[mechanism]
-        credential = await asyncio.to_thread(credential_of, change.password, mechanism, count)
+        credential = await asyncio.to_thread(derive_credential, change.password, mechanism, count)
         return await set_credential(link, change.user, credential)
 
     def success_message(self, change: SetUser, mechanisms: Collection[str]) -> str:
@@ -174,7 +178,7 @@ def _undo_text(change: SetUser, context: PlanContext) -> str:
     before = change.before or {}
     if any(name in before for name in change.mechanisms):
         return "Set the old password again, if you know it. It cannot be read from the cluster."
-    mechanism_args = mechanism_words(change.mechanisms) if before else ()
-    return ktui_line(
+    mechanism_args = mechanism_options(change.mechanisms) if before else ()
+    return format_ktui_command(
         ("user", "delete", change.user, *mechanism_args, "--confirm", change.user), context.target
     )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ktui.adapters.changes.change import DocumentedChange
 from ktui.adapters.changes.connectors.connector_operation import (
-    NAME_AGAIN,
+    CONFIRM_BY_NAME,
     ConnectorChange,
     ConnectorOperation,
 )
@@ -25,7 +25,7 @@ class StopConnectorOperation(ConnectorOperation[StopConnector]):
     uses = (DocumentedChange("stop a connector", "connector stop"),)
     done = "stopped"
     verb = "stop"
-    typed_again = NAME_AGAIN
+    typed_again = CONFIRM_BY_NAME
     request = ("PUT", "/stop")
     undone_by = "resume"
 

@@ -10,13 +10,20 @@ from collections.abc import Iterator, Mapping
 from functools import partial
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import Change, Confirmation, DocumentedChange, Grant, Subject, SubjectKind
-from ktui.adapters.changes.endings import Evidence
+from ktui.adapters.changes.change import (
+    Change,
+    ChangeSubject,
+    Confirmation,
+    DocumentedChange,
+    PermissionTemplate,
+    SubjectKind,
+)
+from ktui.adapters.changes.endings import ChangeEvidence
 from ktui.adapters.changes.extras import best_effort
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Plan
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.sentences import refusal_error
-from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -25,7 +32,7 @@ from ktui.adapters.client.requests.unregister_broker import unregister_broker
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import RequestError
-from ktui.adapters.typed.fields import Field, whole_number
+from ktui.adapters.typed.fields import Field, parse_whole_number
 from ktui.frozen import frozen
 
 
@@ -45,16 +52,16 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
         DocumentedChange(
             "unregister a broker (KRaft)",
             "broker unregister",
-            Grant(AclOperation.ALTER, SubjectKind.CLUSTER),
+            PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER),
         ),
     )
-    fields = (Field("broker", "Broker", metavar="ID", read=whole_number, is_needed=True, is_here=True),)
+    fields = (Field("broker", "Broker", metavar="ID", read=parse_whole_number, is_needed=True, is_here=True),)
     typed_again = ("ID", "Confirm without a prompt by repeating the broker ID.")
     done = "unregistered"
     reads_snapshot = True
 
-    def subject(self, change: UnregisterBroker) -> Subject:
-        return Subject(SubjectKind.BROKER, (str(change.broker),))
+    def subject(self, change: UnregisterBroker) -> ChangeSubject:
+        return ChangeSubject(SubjectKind.BROKER, (str(change.broker),))
 
     def confirmation(self, change: UnregisterBroker) -> Confirmation:
         return Confirmation.name(str(change.broker))
@@ -65,9 +72,9 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
     def kafka_command_args(self, change: UnregisterBroker) -> tuple[str, ...]:
         return ("kafka-cluster.sh", "unregister", "--id", str(change.broker))
 
-    async def plan(self, context: PlanContext, change: UnregisterBroker) -> Draft:
+    async def plan(self, context: PlanContext, change: UnregisterBroker) -> PlanDraft:
         await self.recheck(context.admin, change)
-        return Draft(
+        return PlanDraft(
             change,
             request=f"UnregisterBroker: {change.broker}",
             undo=f"Start or restart broker {change.broker}. It will register again automatically.",
@@ -75,7 +82,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
             warnings=tuple(_plan_warnings(change, context.snapshot.shares.get(change.broker))),
         )
 
-    def parameters(self, plan: Plan, change: UnregisterBroker) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: UnregisterBroker) -> Mapping[str, object]:
         """Return no extra audit details, since the subject already names the broker."""
         return {}
 
@@ -96,7 +103,9 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
                 f"{prefix}: it is not registered.",
             )
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: UnregisterBroker) -> Evidence:
+    async def apply(
+        self, context: ApplyContext, plan: ChangePlan, change: UnregisterBroker
+    ) -> ChangeEvidence:
         context.report_sent(plan)
         send = partial(unregister_broker, broker_id=change.broker)
         result, lost = await context.await_result(context.admin.client.on_controller(send, context.timeout_s))
@@ -109,7 +118,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
             lambda registered: registered is False or registered is None,
         )
         # If brokers do not report fenced brokers, the response is the only evidence.
-        return Evidence(
+        return ChangeEvidence(
             lost,
             is_registered is False or (is_registered is None and lost is None),
             done=f"Unregistered broker {change.broker}.",
@@ -135,6 +144,6 @@ def _plan_warnings(change: UnregisterBroker, share: BrokerShare | None) -> Itera
     )
     if share is not None and share.replicas:
         yield (
-            f"Broker {change.broker} still has {counted(share.replicas, 'replica')} assigned. Its replicas "
+            f"Broker {change.broker} still has {format_count(share.replicas, 'replica')} assigned. Its replicas "
             "will stay out of sync until the broker returns or you reassign the partitions."
         )

@@ -14,11 +14,11 @@ from ktui.adapters.acls.quota_limits import (
     MUTATIONS,
     PRODUCER,
     REQUESTS,
-    Limit,
+    QuotaType,
 )
 from ktui.adapters.acls.quota_order import ADDRESS, CLIENT, KINDS, USER, Entity
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.typed.fields import Field, Now, OneOf, Read, Values, bytes_a_second
+from ktui.adapters.typed.fields import Field, FieldParser, FieldTimeContext, OneOf, Values, parse_byte_rate
 
 NAMED: Final = "named"
 OTHERS: Final = "default"
@@ -56,7 +56,7 @@ def _entity_field(kind: str, label: str, option: str, metavar: str, text: str, *
     )
 
 
-WHOSE: Final = (
+ENTITY_FIELDS: Final = (
     _entity_field(USER, "User", "user", "NAME", "user", hint="principal name, without User:"),
     _entity_field(CLIENT, "Client ID", "client", "ID", "client ID", hint="the client's client.id"),
     _entity_field(
@@ -66,7 +66,7 @@ WHOSE: Final = (
 _OPTIONS: Final = {USER: "--user", CLIENT: "--client", ADDRESS: "--ip"}
 
 
-def entity_of(values: Values) -> Entity:
+def entity_from_values(values: Values) -> Entity:
     """Return the quota entity that the values of the entity fields select."""
     chosen = {kind: values[kind] for kind in KINDS if values[kind] is not None}
     return {
@@ -87,7 +87,7 @@ def entity_values(entity: Entity) -> dict[str, object]:
     return {kind: value(kind) for kind in KINDS}
 
 
-def entity_words(entity: Entity) -> tuple[str, ...]:
+def quota_entity_args(entity: Entity) -> tuple[str, ...]:
     """Return the command-line arguments that select a quota entity, such as `--user alice`."""
 
     def args() -> Iterator[str]:
@@ -109,7 +109,7 @@ def check_entity(entity: Entity) -> None:
         raise ConfigError(f"Quota entity type {unknown[0]!r} is not supported.")
 
 
-def _parse_positive_number(text: str, now: Now) -> float:
+def _parse_positive_number(text: str, now: FieldTimeContext) -> float:
     """Parse a finite number greater than 0, with an optional `%` suffix. Raises ValueError otherwise."""
     del now
     try:
@@ -121,18 +121,18 @@ def _parse_positive_number(text: str, now: Now) -> float:
     return value
 
 
-def _parse_byte_rate(text: str, now: Now) -> float:
+def _parse_byte_rate(text: str, now: FieldTimeContext) -> float:
     """Parse a rate in bytes per second, such as `20M`.
 
     A plain number may be as large as Kafka's maximum, which some operators use to mean unlimited.
     """
-    return _parse_positive_number(text, now) if text.isdecimal() else bytes_a_second(text, now)
+    return _parse_positive_number(text, now) if text.isdecimal() else parse_byte_rate(text, now)
 
 
-def _allow_none(read: Read) -> Callable[[str, Now], float]:
+def _allow_none(read: FieldParser) -> Callable[[str, FieldTimeContext], float]:
     """Wrap a parser so that it also accepts `none`, which it returns as infinity."""
 
-    def limit(text: str, now: Now) -> float:
+    def limit(text: str, now: FieldTimeContext) -> float:
         """Parse a quota value, returning infinity for `none`."""
         return inf if text.lower() == NONE else float(read(text, now))
 
@@ -140,7 +140,13 @@ def _allow_none(read: Read) -> Callable[[str, Now], float]:
 
 
 def _quota_field(
-    limit: Limit, text: str, metavar: str, read: Read = _parse_positive_number, *, label: str = "", hint: str
+    limit: QuotaType,
+    text: str,
+    metavar: str,
+    read: FieldParser = _parse_positive_number,
+    *,
+    label: str = "",
+    hint: str,
 ) -> Field:
     """Return the input field for one type of quota."""
     return Field(
@@ -156,7 +162,7 @@ def _quota_field(
     )
 
 
-TO_SET: Final = (
+QUOTA_FIELDS: Final = (
     _quota_field(PRODUCER,
           "Produce quota in bytes per second, e.g. 20M or 500k. Set any quota to 'none' to remove it.", "RATE",
           _parse_byte_rate, hint="bytes per second, e.g. 20M or 500k"),
@@ -170,35 +176,35 @@ TO_SET: Final = (
 )  # fmt: skip
 
 
-def limits_of(values: Values) -> Mapping[str, float | None]:
+def limits_from_values(values: Values) -> Mapping[str, float | None]:
     """Return the quotas entered in the quota fields, by Kafka key. A quota to remove maps to None."""
     given = {limit.key: values[limit.key] for limit in LIMITS if values.get(limit.key) is not None}
     return {key: None if value == inf else value for key, value in given.items()}
 
 
-def limit_words(limits: Mapping[str, float | None]) -> tuple[str, ...]:
+def quota_limit_args(limits: Mapping[str, float | None]) -> tuple[str, ...]:
     """Return the command-line arguments that set these quotas."""
     known = [limit for limit in LIMITS if limit.key in limits]
     return tuple(
-        word for limit in known for word in (f"--{limit.option_name}", exact_text(limits[limit.key]))
+        word for limit in known for word in (f"--{limit.option_name}", format_exact_quota(limits[limit.key]))
     )
 
 
-def exact_text(value: float | None) -> str:
+def format_exact_quota(value: float | None) -> str:
     """Format a quota value without rounding, so that it can be parsed again. None becomes `none`."""
     if value is None:
         return NONE
     return str(int(value)) if value.is_integer() else repr(value)
 
 
-def typed_text(key: str, value: float) -> str:
+def format_quota_input(key: str, value: float) -> str:
     """Format a quota value as a user would type it, such as `20M`."""
     if BY_KEY[key].unit == "" and value >= _MILLION and value % _MILLION == 0:
         return f"{value / _MILLION:.0f}M"
-    return exact_text(value)
+    return format_exact_quota(value)
 
 
-def named_limit(text: str, now: Now) -> str:
+def parse_quota_name(text: str, now: FieldTimeContext) -> str:
     """Return the Kafka key for a quota given by its ktui name or its Kafka key. Raises ValueError if it is unknown."""
     del now
     word = text.lower().replace("_", "-")

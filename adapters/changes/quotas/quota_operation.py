@@ -8,15 +8,23 @@ from dataclasses import field
 from functools import partial
 from typing import ClassVar, Final, TypeVar
 
-from ktui.adapters.acls.model import Quota, exact
-from ktui.adapters.acls.quota_limits import BY_KEY, name_of, value_text
-from ktui.adapters.acls.quota_order import ADDRESS, CLIENT, USER, Entity, entity_text, instead, is_for_others
+from ktui.adapters.acls.model import Quota, quote_if_padded
+from ktui.adapters.acls.quota_limits import BY_KEY, quota_display_name, value_text
+from ktui.adapters.acls.quota_order import (
+    ADDRESS,
+    CLIENT,
+    USER,
+    Entity,
+    entity_text,
+    fallback_quotas,
+    is_default_entity,
+)
 from ktui.adapters.acls.requests.client_quotas import alter_quota, describe_quotas
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import Change, Subject, SubjectKind
-from ktui.adapters.changes.endings import Evidence, Proof
+from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
+from ktui.adapters.changes.endings import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation
-from ktui.adapters.changes.plan import Plan
+from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.quotas.quota_fields import check_entity
 from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.client.connections.codec import ApiKey
@@ -55,10 +63,10 @@ class QuotaOperation(Operation[Q]):
         """Raise ConfigError if the quota entity is invalid."""
         check_entity(change.entity)
 
-    def subject(self, change: Q) -> Subject:
-        return Subject(SubjectKind.QUOTA, (entity_text(change.entity),))
+    def subject(self, change: Q) -> ChangeSubject:
+        return ChangeSubject(SubjectKind.QUOTA, (entity_text(change.entity),))
 
-    def parameters(self, plan: Plan, change: Q) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: Q) -> Mapping[str, object]:
         """Return the new and previous quotas for the audit log."""
         return {"limits": dict(change.limits), "before": dict(change.before or {})}
 
@@ -75,7 +83,7 @@ class QuotaOperation(Operation[Q]):
 
         The values that are overwritten, and the undo command, must be those that the plan showed.
         """
-        current = limits_now(await quotas_now(admin), change.entity)
+        current = limits_for_entity(await fetch_all_quotas(admin), change.entity)
         if change.before is not None and current != change.before:
             text = (
                 f"{self.not_done_text(change)}: its quotas have changed since the plan was made. Review them and try "
@@ -91,7 +99,7 @@ class QuotaOperation(Operation[Q]):
             raise self._request_error(change, result)
         return result
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: Q) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: Q) -> ChangeEvidence:
         context.report_sent(plan)
         sending = _send_request(
             context.admin, change.entity, change.limits, context.timeout_s, validate_only=False
@@ -100,7 +108,7 @@ class QuotaOperation(Operation[Q]):
         if result is not None and result.code:
             raise self._request_error(change, result)
         entity = entity_text(change.entity)
-        return Evidence(
+        return ChangeEvidence(
             lost,
             await context.wait_for_proof(
                 Proof(change.limits, partial(_read_changed_limits, context.admin, change))
@@ -115,19 +123,19 @@ class QuotaOperation(Operation[Q]):
         return refusal_error(result, self.not_done_text(change), needs="AlterConfigs on Cluster")
 
 
-async def quotas_now(admin: AdminClient) -> tuple[Quota, ...]:
+async def fetch_all_quotas(admin: AdminClient) -> tuple[Quota, ...]:
     """Return all client quotas of the cluster. Raises AuthorizationError without DescribeConfigs on the cluster."""
     return await admin.client.on_any_broker(ApiKey.DESCRIBE_CLIENT_QUOTAS, describe_quotas)
 
 
-def limits_now(quotas: Sequence[Quota], entity: Entity) -> Mapping[str, float]:
+def limits_for_entity(quotas: Sequence[Quota], entity: Entity) -> Mapping[str, float]:
     """Return the quota values that are set for exactly this entity, or an empty mapping."""
     return next((quota.limits for quota in quotas if quota.entity == entity), {})
 
 
 async def _read_changed_limits(admin: AdminClient, change: QuotaChange) -> Limits:
     """Read the current value of each quota in the change, with None for those that are not set."""
-    current = limits_now(await quotas_now(admin), change.entity)
+    current = limits_for_entity(await fetch_all_quotas(admin), change.entity)
     return {key: current.get(key) for key in change.limits}
 
 
@@ -139,26 +147,26 @@ async def _send_request(
     return await admin.client.on_controller(send, timeout_s)
 
 
-def difference(before: Mapping[str, float], limits: Limits) -> tuple[str, ...]:
+def quota_diff_lines(before: Mapping[str, float], limits: Limits) -> tuple[str, ...]:
     """Return a plan line for each quota, such as `producer rate   10 MB/s → 20 MB/s`."""
-    width = max(len(name_of(key)) for key in limits)
+    width = max(len(quota_display_name(key)) for key in limits)
     return tuple(
-        f"{name_of(key):<{width}}   {value_text(key, before.get(key))} → {value_text(key, value)}"
+        f"{quota_display_name(key):<{width}}   {value_text(key, before.get(key))} → {value_text(key, value)}"
         for key, value in limits.items()
     )
 
 
-def reach_text(entity: Entity) -> str:
+def describe_quota_scope(entity: Entity) -> str:
     """Return a sentence that says which clients a quota applies to, and whether they share it."""
     if ADDRESS in entity:
         if entity[ADDRESS] is None:
             return "The quota applies to each IP address that has no quota of its own."
         return f"The quota applies to connections from {entity[ADDRESS]}."
     user, client = (
-        None if name is None else name and exact(name)
+        None if name is None else name and quote_if_padded(name)
         for name in (entity.get(USER, ""), entity.get(CLIENT, ""))
     )
-    if not is_for_others(entity):
+    if not is_default_entity(entity):
         client_clause = f" with client ID {client}" if client else ""
         user_clause = f" of user {user}" if user else ""
         return f"The quota is shared by all clients{user_clause}{client_clause}."
@@ -170,7 +178,7 @@ def reach_text(entity: Entity) -> str:
     )
 
 
-def share_text(limits: Limits, brokers: int) -> Iterator[str]:
+def per_broker_notes(limits: Limits, brokers: int) -> Iterator[str]:
     """Yield a note that the quota is enforced per broker and not cluster-wide, where that applies."""
     is_per_broker = any(
         value is not None and (key not in BY_KEY or BY_KEY[key].is_by_broker) for key, value in limits.items()
@@ -179,21 +187,21 @@ def share_text(limits: Limits, brokers: int) -> Iterator[str]:
         yield f"Quotas are enforced per broker, so {brokers} brokers allow up to {brokers} times this rate in total."
 
 
-def what_holds_then(entity: Entity, limits: Limits, quotas: Sequence[Quota]) -> Iterator[str]:
+def fallback_quota_warnings(entity: Entity, limits: Limits, quotas: Sequence[Quota]) -> Iterator[str]:
     """Yield warnings that say which other quotas, if any, apply once these quotas are removed."""
     removed = [key for key, value in limits.items() if value is None]
-    fallbacks = {key: list(instead(entity, key, quotas)) for key in removed}
+    fallbacks = {key: list(fallback_quotas(entity, key, quotas)) for key in removed}
     for key, found in fallbacks.items():
         if found:
             yield (
-                f"After this change, the {name_of(key)} is limited only by the quota for "
-                f"{quotas_text(key, found)}."
+                f"After this change, the {quota_display_name(key)} is limited only by the quota for "
+                f"{format_quota_list(key, found)}."
             )
     if removed and not any(fallbacks.values()):
         yield "No other quota will apply."
 
 
-def quotas_text(key: str, quotas: Sequence[Quota]) -> str:
+def format_quota_list(key: str, quotas: Sequence[Quota]) -> str:
     """List entities with their value for one quota, as in `user alice (5 MB/s), user bob (1 MB/s) and 3 more`."""
     entries = [
         f"{entity_text(quota.entity)} ({value_text(key, quota.limits[key])})"

@@ -10,10 +10,10 @@ from typing import Final
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.operation import ApplyContext
-from ktui.adapters.changes.reassignments.move_throttle import MoveThrottle
+from ktui.adapters.changes.reassignments.move_throttle import ReassignmentThrottle
 from ktui.adapters.changes.reassignments.planner import Replicas
-from ktui.adapters.changes.reassignments.progress import running_moves
-from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import NoResponseError
@@ -22,13 +22,13 @@ _POLL_INTERVAL_FACTOR: Final = 5
 """The multiple of the usual poll interval that is used for reassignments, which are slow."""
 _OUTAGE_WAIT_FACTOR: Final = 20
 """The multiple of the usual timeout for which polling continues while reassignments cannot be listed."""
-Misplaced = Mapping[TopicPartition, Replicas | None]
+MisplacedPartitions = Mapping[TopicPartition, Replicas | None]
 """The current replicas of partitions that are not on their target brokers, with None for a missing partition."""
 
 
-async def watch_moves(
-    context: ApplyContext, asked: Mapping[TopicPartition, Replicas], throttle: MoveThrottle
-) -> Misplaced | Unknown:
+async def wait_for_reassignments(
+    context: ApplyContext, asked: Mapping[TopicPartition, Replicas], throttle: ReassignmentThrottle
+) -> MisplacedPartitions | Unknown:
     """Wait until the reassignments have ended, and return the partitions that are not on their target brokers.
 
     Returns UNKNOWN if the final check fails. Raises NoResponseError if the cluster stops reporting
@@ -42,7 +42,7 @@ async def watch_moves(
         if moving:
             deadline = context.patience.deadline()
             done = len(asked) - len(moving)
-            context.report_waiting(f"Reassigning: {done:,} of {counted(len(asked), 'partition')} done.")
+            context.report_waiting(f"Reassigning: {done:,} of {format_count(len(asked), 'partition')} done.")
             await asyncio.sleep(context.patience.poll_s * _POLL_INTERVAL_FACTOR)
             continue
         # If a partition is neither moving nor in place, the metadata may just be stale.
@@ -59,7 +59,7 @@ async def _list_with_retries(context: ApplyContext) -> Mapping[TopicPartition, R
     deadline = time.monotonic() + _OUTAGE_WAIT_FACTOR * context.patience.wait_s
     while True:
         running = await best_effort(
-            running_moves(context.admin, context.timeout_s), within_s=context.timeout_s
+            fetch_reassignments(context.admin, context.timeout_s), within_s=context.timeout_s
         )
         if running is not UNKNOWN:
             return running
@@ -71,7 +71,7 @@ async def _list_with_retries(context: ApplyContext) -> Mapping[TopicPartition, R
 
 async def _find_misplaced(
     admin: AdminClient, targets: Mapping[TopicPartition, Replicas]
-) -> Misplaced | Unknown:
+) -> MisplacedPartitions | Unknown:
     """Return the partitions whose replicas differ from the target, or UNKNOWN if the topics cannot be described."""
     topics = await best_effort(admin.describe_topics(sorted({topic for topic, _ in targets})))
     if topics is UNKNOWN:
@@ -80,7 +80,7 @@ async def _find_misplaced(
     return {key: current.get(key) for key, new in targets.items() if set(current.get(key, ())) != set(new)}
 
 
-def why_left(left: Misplaced) -> Iterator[str]:
+def explain_misplaced(left: MisplacedPartitions) -> Iterator[str]:
     """Yield an explanation for the first misplaced partition, if there is one."""
     for (topic, index), brokers in list(left.items())[:1]:
         if brokers is None:

@@ -44,10 +44,10 @@ async def copy_warnings(
         for broker, log_dirs in zip(brokers, responses, strict=True)
         if log_dirs is not UNKNOWN
     }
-    return copy_sentences(now, copied, disks, stored) if copied else ()
+    return describe_copy_size(now, copied, disks, stored) if copied else ()
 
 
-def copy_sentences(
+def describe_copy_size(
     now: Placement, moves: Placement, disks: Mapping[int, LogDirs], stored: Mapping[int, int] | None = None
 ) -> tuple[str, ...]:
     """Return messages that say how much data each broker receives and whether it has enough disk space.

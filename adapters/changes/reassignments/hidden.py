@@ -12,10 +12,10 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
-from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
-from ktui.adapters.client.requests.metadata.missing import missing_names
+from ktui.adapters.client.requests.metadata.missing import classify_missing_topics
 from ktui.frozen import frozen
 
 _TIMEOUT_S: Final = 10.0
@@ -23,7 +23,7 @@ _TIMEOUT_S: Final = 10.0
 
 
 @frozen
-class Hidden:
+class HiddenReplicasWarning:
     """A warning that a drained broker may still hold replicas that the principal cannot see."""
 
     sentence: str
@@ -31,7 +31,9 @@ class Hidden:
     """Whether the broker is down and therefore could not be checked."""
 
 
-async def hidden_on(admin: AdminClient, broker: int, is_seen: Callable[[str], bool]) -> Hidden | None:
+async def check_hidden_replicas(
+    admin: AdminClient, broker: int, is_seen: Callable[[str], bool]
+) -> HiddenReplicasWarning | None:
     """Return a warning if the broker has, or may have, replicas of topics the principal may not describe, else None.
 
     `is_seen` says whether a topic is already known to be visible. The other topics are looked up. This never
@@ -40,18 +42,18 @@ async def hidden_on(admin: AdminClient, broker: int, is_seen: Callable[[str], bo
     identity = await best_effort(admin.identity())
     if identity is not UNKNOWN and broker not in identity.brokers:
         text = f"Broker {broker} is down, so ktui cannot check it for topics that you are not authorized to describe."
-        return Hidden(text, is_down=True)
+        return HiddenReplicasWarning(text, is_down=True)
     held = await best_effort(_count_hidden_partitions(admin, broker, is_seen), within_s=_TIMEOUT_S)
     if held is UNKNOWN:
-        return Hidden(
+        return HiddenReplicasWarning(
             f"Broker {broker} could not be checked for topics that you are not authorized to describe."
         )
     if not held:
         return None
-    partitions = counted(sum(held.values()), "partition")
+    partitions = format_count(sum(held.values()), "partition")
     remain = "remains" if sum(held.values()) == 1 else "remain"
-    topics = counted(len(held), "topic")
-    return Hidden(
+    topics = format_count(len(held), "topic")
+    return HiddenReplicasWarning(
         f"{partitions} {remain} on broker {broker}, in {topics} that you are not authorized to describe."
     )
 
@@ -65,5 +67,7 @@ async def _count_hidden_partitions(
     if not held:
         return {}
     # Directories outlive deleted topics for a while, and some of Kafka's own belong to no topic.
-    missing = await admin.client.on_any_broker(ApiKey.METADATA, partial(missing_names, names=list(held)))
+    missing = await admin.client.on_any_broker(
+        ApiKey.METADATA, partial(classify_missing_topics, names=list(held))
+    )
     return {name: held[name] for name in missing.hidden}

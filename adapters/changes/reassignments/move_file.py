@@ -21,7 +21,9 @@ _ANY: Final = "any"
 _PROPOSED: Final = "Proposed partition reassignment configuration"
 
 
-def read_moves(path: Path, tell: Callable[[str], object] = lambda _: None) -> dict[TopicPartition, Replicas]:
+def read_reassignment_file(
+    path: Path, tell: Callable[[str], object] = lambda _: None
+) -> dict[TopicPartition, Replicas]:
     """Return the target replicas of each partition in the file. Raises ConfigError if the file is invalid.
 
     `tell` receives a warning if part of the file is ignored.

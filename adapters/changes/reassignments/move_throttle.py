@@ -7,36 +7,40 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.extras import UNKNOWN, best_effort, or_none
+from ktui.adapters.changes.extras import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.reassignments.planner import Replicas
-from ktui.adapters.changes.reassignments.progress import running_moves
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.reassignments.throttle import (
-    CLEAR,
+    CLEAR_THROTTLE_COMMAND,
     FOLLOWER_REPLICAS,
     LEADER_REPLICAS,
-    RATES,
-    Values,
-    alter,
-    lists_of,
-    rates_of,
+    RATE_CONFIGS,
+    ThrottleConfigs,
+    alter_throttle_configs,
+    fetch_throttle_rates,
+    fetch_throttled_replicas,
 )
-from ktui.adapters.changes.reassignments.throttled_replicas import kept_after, merged, without
+from ktui.adapters.changes.reassignments.throttled_replicas import (
+    add_entries,
+    entries_to_keep,
+    remove_entries,
+)
 from ktui.adapters.changes.topics.configs import ConfigOwner
-from ktui.adapters.changes.topics.warnings import named_brokers
+from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import AdapterError
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-SAME_MOMENT_S: Final = 10.0
+CONCURRENT_START_S: Final = 10.0
 """The window in which another reassignment counts as started together with this one. Its throttle may have been
 set first.
 """
 
 
 @frozen
-class Ended:
+class ThrottleRemoval:
     """The result of removing a throttle after a reassignment."""
 
     notes: tuple[str, ...] = ()
@@ -45,7 +49,7 @@ class Ended:
 
 
 @method_aliases(put_on="apply", see="note_running", take_off="remove")
-class MoveThrottle:
+class ReassignmentThrottle:
     """The replication throttle of one reassignment.
 
     It records each config that it changes, so that a partly applied throttle can also be removed.
@@ -63,7 +67,7 @@ class MoveThrottle:
         self._now = now
         self._moves = moves
         self._timeout_s = timeout_s
-        self._before: dict[int, Values] = {}
+        self._before: dict[int, ThrottleConfigs] = {}
         """Each broker's own throttle rates before the reassignment."""
         self._busy: frozenset[int] = frozenset()
         """The brokers that were already part of another reassignment, which owns any throttle found there."""
@@ -77,23 +81,23 @@ class MoveThrottle:
         Raises RequestError if a broker or topic rejects its config. Configs that were already set stay set.
         """
         # If the running reassignments are unknown, all previous rates are restored at the end.
-        running = or_none(await best_effort(running_moves(self._admin, self._timeout_s))) or {}
-        self._busy = brokers_of(running.values())
+        running = unknown_to_none(await best_effort(fetch_reassignments(self._admin, self._timeout_s))) or {}
+        self._busy = involved_brokers(running.values())
         involved = {broker for key, new in self._moves.items() for broker in (*self._now[key], *new)}
         up = (await self._admin.identity()).brokers
         for broker in sorted(involved & up.keys()):
-            self._before[broker] = await rates_of(self._admin, broker)
-            await self._alter_configs(ConfigOwner.broker(broker), dict.fromkeys(RATES, str(rate)))
+            self._before[broker] = await fetch_throttle_rates(self._admin, broker)
+            await self._alter_configs(ConfigOwner.broker(broker), dict.fromkeys(RATE_CONFIGS, str(rate)))
         wanted = _throttled_replica_entries(self._now, self._moves)
-        lists = await lists_of(self._admin, tuple(wanted))
+        lists = await fetch_throttled_replicas(self._admin, tuple(wanted))
         moving = running.keys() & self._moves.keys()
         for topic, settings in wanted.items():
             before = lists.get(topic, {})
             self._added[topic] = {
-                key: frozenset(added) - kept_after(before.get(key), topic, moving)
+                key: frozenset(added) - entries_to_keep(before.get(key), topic, moving)
                 for key, added in settings.items()
             }
-            extended = {key: merged(before.get(key), added) for key, added in settings.items()}
+            extended = {key: add_entries(before.get(key), added) for key, added in settings.items()}
             await self._alter_configs(ConfigOwner.topic(topic), _changed_values(before, extended))
 
     def note_running(self, running: Mapping[TopicPartition, Reassignment]) -> None:
@@ -101,43 +105,46 @@ class MoveThrottle:
 
         Two reassignments that start together each find the other's throttle before they can see what it is for.
         """
-        if time.monotonic() < self._began_at + SAME_MOMENT_S:
-            self._busy |= brokers_of(move for key, move in running.items() if key not in self._moves)
+        if time.monotonic() < self._began_at + CONCURRENT_START_S:
+            self._busy |= involved_brokers(move for key, move in running.items() if key not in self._moves)
 
-    async def remove(self) -> Ended:
+    async def remove(self) -> ThrottleRemoval:
         """Remove the throttle and restore the previous rates.
 
         Brokers with other running reassignments stay throttled, because those may depend on it.
         """
         if not self._before:
-            return Ended()
-        running = await best_effort(running_moves(self._admin, self._timeout_s), within_s=self._timeout_s)
+            return ThrottleRemoval()
+        running = await best_effort(
+            fetch_reassignments(self._admin, self._timeout_s), within_s=self._timeout_s
+        )
         if running is UNKNOWN:
             text = (
                 "The throttle was left in place because ktui could not check for other reassignments. To remove "
-                f"it, run: {CLEAR}"
+                f"it, run: {CLEAR_THROTTLE_COMMAND}"
             )
-            return Ended((text,), is_left=True)
-        others = brokers_of(move for key, move in running.items() if key not in self._moves)
+            return ThrottleRemoval((text,), is_left=True)
+        others = involved_brokers(move for key, move in running.items() if key not in self._moves)
         topics = await self._remove_replica_entries()
         brokers = await self._restore_rates(others)
         failed = [f"{resource} ({error})" for resource, error in (*topics.items(), *brokers.items())]
         left = [
-            f"The throttle may still be set on {resource}. To remove it, run: {CLEAR}" for resource in failed
+            f"The throttle may still be set on {resource}. To remove it, run: {CLEAR_THROTTLE_COMMAND}"
+            for resource in failed
         ]
         done = [broker for broker in self._before if f"broker {broker}" not in brokers]
-        return Ended((*left, *self._removal_notes(done, others)), is_left=bool(failed))
+        return ThrottleRemoval((*left, *self._removal_notes(done, others)), is_left=bool(failed))
 
     async def _remove_replica_entries(self) -> dict[str, AdapterError]:
         """Remove this reassignment's entries from the topics' throttled replicas, and return the errors by topic."""
         failed: dict[str, AdapterError] = {}
         try:
-            lists = await lists_of(self._admin, tuple(self._added))
+            lists = await fetch_throttled_replicas(self._admin, tuple(self._added))
         except AdapterError as error:
             return {f"topic {topic}": error for topic in self._added}
         for topic, current in lists.items():
             added = self._added[topic]
-            shorter = {key: without(value, added.get(key, ())) for key, value in current.items()}
+            shorter = {key: remove_entries(value, added.get(key, ())) for key, value in current.items()}
             try:
                 await self._alter_configs(ConfigOwner.topic(topic), _changed_values(current, shorter))
             except AdapterError as error:
@@ -154,7 +161,7 @@ class MoveThrottle:
             if broker in others and not before:
                 continue
             is_over = broker in self._busy and broker not in others
-            rates = {key: None if is_over else before.get(key) for key in RATES}
+            rates = {key: None if is_over else before.get(key) for key in RATE_CONFIGS}
             try:
                 await self._alter_configs(ConfigOwner.broker(broker), rates)
             except AdapterError as error:
@@ -168,7 +175,7 @@ class MoveThrottle:
             ids = ", ".join(map(str, staying))
             yield (
                 f"The throttle remains on broker {ids}, where other reassignments are in progress. When they "
-                f"finish, run: {CLEAR}"
+                f"finish, run: {CLEAR_THROTTLE_COMMAND}"
             )
         previously_throttled = [
             broker for broker in done if self._before[broker] and broker not in self._busy | others
@@ -177,27 +184,27 @@ class MoveThrottle:
         restored = [broker for broker in previously_throttled if broker not in lost]
         if restored:
             yield (
-                f"{named_brokers(restored).capitalize()} back at the previous throttle rate. To remove the "
-                f"throttle, run: {CLEAR}"
+                f"{brokers_with_verb(restored).capitalize()} back at the previous throttle rate. To remove the "
+                f"throttle, run: {CLEAR_THROTTLE_COMMAND}"
             )
         if lost:
             yield (
-                f"{named_brokers(lost).capitalize()} no longer throttled. The previous throttle rate was not "
+                f"{brokers_with_verb(lost).capitalize()} no longer throttled. The previous throttle rate was not "
                 "reported, so it could not be restored."
             )
 
-    async def _alter_configs(self, owner: ConfigOwner, values: Values) -> None:
+    async def _alter_configs(self, owner: ConfigOwner, values: ThrottleConfigs) -> None:
         """Set or delete configs of a topic or broker, unless there are none to change."""
         if values:
-            await alter(self._admin, owner, values, self._timeout_s)
+            await alter_throttle_configs(self._admin, owner, values, self._timeout_s)
 
 
-def brokers_of(moves: Iterable[Reassignment]) -> frozenset[int]:
+def involved_brokers(moves: Iterable[Reassignment]) -> frozenset[int]:
     """Return all brokers that hold a replica in these reassignments."""
     return frozenset(broker for move in moves for broker in move.replicas)
 
 
-def _changed_values(current: Values, wanted: Values) -> Values:
+def _changed_values(current: ThrottleConfigs, wanted: ThrottleConfigs) -> ThrottleConfigs:
     """Return the wanted configs that differ from the current ones."""
     return {key: value for key, value in wanted.items() if value != current.get(key)}
 

@@ -6,23 +6,28 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
-from ktui.adapters.changes.reassignments.planner import Brokers, Replicas, off_broker, with_factor
+from ktui.adapters.changes.reassignments.planner import (
+    CandidateBrokers,
+    Replicas,
+    assign_off_broker,
+    assign_replication_factor,
+)
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, partitions
-from ktui.adapters.cluster.problems.storage import AMBER_FROM
+from ktui.adapters.cluster.problems.storage import DISK_WARNING_RATIO
 from ktui.adapters.common.errors import ConfigError, RequestError
 
-Running = Mapping[TopicPartition, Reassignment]
+RunningReassignments = Mapping[TopicPartition, Reassignment]
 """The reassignments in progress, as `running_moves` returns them."""
-Topics = Collection[str] | Mapping[str, Collection[int]]
+TopicSelection = Collection[str] | Mapping[str, Collection[int]]
 """Topic names, or a mapping from topic names to the selected partition indexes."""
 
 
-def rows_of(
-    snapshot: ClusterSnapshot, topics: Topics | None = None
+def selected_partitions(
+    snapshot: ClusterSnapshot, topics: TopicSelection | None = None
 ) -> Iterator[tuple[TopicPartition, Partition]]:
     """Yield the selected partitions with their keys, or all partitions if `topics` is None.
 
@@ -40,7 +45,7 @@ def rows_of(
             )
 
 
-def not_preferred(
+def electable_partitions(
     snapshot: ClusterSnapshot, topics: Collection[str] | None = None, broker: int | None = None
 ) -> dict[str, tuple[int, ...]]:
     """Return, by topic, the partitions whose preferred replica is in sync but is not the leader.
@@ -48,7 +53,7 @@ def not_preferred(
     If `broker` is given, only partitions that prefer that broker are returned.
     """
     found: dict[str, list[int]] = {}
-    for (topic, index), row in rows_of(snapshot, topics):
+    for (topic, index), row in selected_partitions(snapshot, topics):
         if not row.replicas or broker not in (None, row.replicas[0]):
             continue
         if row.leader != row.replicas[0] and row.replicas[0] in row.isr:
@@ -56,15 +61,19 @@ def not_preferred(
     return {topic: tuple(indexes) for topic, indexes in found.items()}
 
 
-def moves_to_factor(
-    snapshot: ClusterSnapshot, topics: Topics, factor: int, running: Running
+def plan_replication_factor(
+    snapshot: ClusterSnapshot, topics: TopicSelection, factor: int, running: RunningReassignments
 ) -> Mapping[TopicPartition, Replicas]:
     """Return the reassignments that give each selected partition this replication factor."""
-    return with_factor(_with_target_replicas(rows_of(snapshot, topics), running), factor, takers(snapshot))
+    return assign_replication_factor(
+        _with_target_replicas(selected_partitions(snapshot, topics), running),
+        factor,
+        candidate_brokers(snapshot),
+    )
 
 
-def moves_off(
-    snapshot: ClusterSnapshot, broker: int, topics: Topics | None, running: Running
+def plan_broker_drain(
+    snapshot: ClusterSnapshot, broker: int, topics: TopicSelection | None, running: RunningReassignments
 ) -> Mapping[TopicPartition, Replicas]:
     """Return the reassignments that move the selected topics (all, if None) off a broker.
 
@@ -72,12 +81,12 @@ def moves_off(
     """
     if snapshot.broker(broker) is None:
         raise ConfigError(f"Broker {broker} does not exist in this cluster.")
-    rows = _with_target_replicas(rows_of(snapshot, topics), running)
-    return off_broker(rows, broker, takers(snapshot), snapshot.sizes.replicas.get(broker))
+    rows = _with_target_replicas(selected_partitions(snapshot, topics), running)
+    return assign_off_broker(rows, broker, candidate_brokers(snapshot), snapshot.sizes.replicas.get(broker))
 
 
 def _with_target_replicas(
-    rows: Iterable[tuple[TopicPartition, Partition]], running: Running
+    rows: Iterable[tuple[TopicPartition, Partition]], running: RunningReassignments
 ) -> Iterator[tuple[TopicPartition, Partition]]:
     """Yield the partitions with the replicas that they will have once their running reassignments finish.
 
@@ -90,13 +99,15 @@ def _with_target_replicas(
         yield key, row
 
 
-def takers(snapshot: ClusterSnapshot) -> Brokers:
+def candidate_brokers(snapshot: ClusterSnapshot) -> CandidateBrokers:
     """Return the brokers that are up, with their racks, replica counts, sizes and spare disk space."""
     racks = {broker.id: broker.rack for broker in snapshot.brokers if broker.state is BrokerState.UP}
     load = Counter({broker: share.replicas for broker, share in snapshot.shares.items()})
     sizes = snapshot.sizes.by_broker
     are_sizes_complete = all(broker in sizes or not load[broker] for broker in racks)
-    return Brokers(racks, load, Counter(sizes if are_sizes_complete else {}), dict(_disk_headroom(snapshot)))
+    return CandidateBrokers(
+        racks, load, Counter(sizes if are_sizes_complete else {}), dict(_disk_headroom(snapshot))
+    )
 
 
 def _disk_headroom(snapshot: ClusterSnapshot) -> Iterator[tuple[int, float]]:
@@ -107,4 +118,4 @@ def _disk_headroom(snapshot: ClusterSnapshot) -> Iterator[tuple[int, float]]:
     """
     for broker, disks in snapshot.sizes.directories.items():
         if len(disks) == 1 and disks[0].total_bytes is not None and disks[0].usable_bytes is not None:
-            yield broker, disks[0].usable_bytes - (1 - AMBER_FROM) * disks[0].total_bytes
+            yield broker, disks[0].usable_bytes - (1 - DISK_WARNING_RATIO) * disks[0].total_bytes

@@ -29,7 +29,7 @@ _MIN_LARGE_BYTES: Final = 1 << 20
 
 @method_aliases(best="best_target", worst="replica_to_remove")
 @dataclass
-class Brokers:
+class CandidateBrokers:
     """The brokers that can receive replicas, with their racks and load. Planning updates the load as it goes."""
 
     racks: Mapping[int, str | None]
@@ -77,8 +77,8 @@ class Brokers:
         )
 
 
-def with_factor(
-    rows: Iterable[tuple[TopicPartition, Partition]], factor: int, brokers: Brokers
+def assign_replication_factor(
+    rows: Iterable[tuple[TopicPartition, Partition]], factor: int, brokers: CandidateBrokers
 ) -> dict[TopicPartition, Replicas]:
     """Return the new replicas of each partition that must change to reach the replication factor.
 
@@ -103,10 +103,10 @@ def with_factor(
     return moves
 
 
-def off_broker(
+def assign_off_broker(
     rows: Iterable[tuple[TopicPartition, Partition]],
     broker: int,
-    brokers: Brokers,
+    brokers: CandidateBrokers,
     sizes: Mapping[str, Mapping[int, int]] | None = None,
 ) -> dict[TopicPartition, Replicas]:
     """Return the new replicas of each partition on the broker, with that broker replaced by another.
@@ -151,7 +151,7 @@ def _too_few_brokers_message(stuck: Mapping[str, int], broker: int, remaining: i
     )
 
 
-def _place_replica(brokers: Brokers, key: TopicPartition, replicas: Replicas, large: int = 0) -> int:
+def _place_replica(brokers: CandidateBrokers, key: TopicPartition, replicas: Replicas, large: int = 0) -> int:
     """Choose a broker for a new replica and add it to that broker's load. Raises ConfigError if there is none."""
     best = brokers.best_target(replicas, large)
     if best is None:

@@ -16,7 +16,7 @@ from ktui.frozen import frozen
 
 
 @frozen
-class Moving:
+class ReassignmentProgress:
     """The progress of one partition's reassignment. Byte counts are None if a broker does not report its sizes."""
 
     topic: str
@@ -40,7 +40,7 @@ class Moving:
         return 1.0 if self.total_bytes <= 0 else min(1.0, self.copied_bytes / self.total_bytes)
 
 
-async def running_moves(admin: AdminClient, timeout_s: float) -> dict[TopicPartition, Reassignment]:
+async def fetch_reassignments(admin: AdminClient, timeout_s: float) -> dict[TopicPartition, Reassignment]:
     """Fetch the running reassignments by partition. Raises AuthorizationError without Describe on Cluster."""
     response = await admin.client.on_controller(
         lambda link: list_reassignments(link, timeout_s=timeout_s), timeout_s
@@ -48,9 +48,11 @@ async def running_moves(admin: AdminClient, timeout_s: float) -> dict[TopicParti
     return {(topic, index): move for topic, rows in response.items() for index, move in rows.items()}
 
 
-async def look_at_moves(admin: AdminClient, timeout_s: float) -> tuple[Moving, ...]:
+async def fetch_reassignment_progress(
+    admin: AdminClient, timeout_s: float
+) -> tuple[ReassignmentProgress, ...]:
     """Return the progress of all running reassignments, sorted by partition."""
-    running = await running_moves(admin, timeout_s)
+    running = await fetch_reassignments(admin, timeout_s)
     if not running:
         return ()
     topics = await admin.describe_topics(sorted({topic for topic, _ in running}))
@@ -85,7 +87,7 @@ async def _fetch_replica_sizes(admin: AdminClient, brokers: Collection[int]) -> 
 
 def _partition_progress(
     key: TopicPartition, move: Reassignment, leader: int, sizes: _Sizes, read_at: float
-) -> Moving:
+) -> ReassignmentProgress:
     """Compute the progress of one reassignment from the sizes of its leader and new replicas."""
     topic, index = key
 
@@ -96,7 +98,7 @@ def _partition_progress(
     leader_size = held(leader)
     new_sizes = [held(broker) for broker in move.adding]
     known = [size for size in new_sizes if size is not None]
-    return Moving(
+    return ReassignmentProgress(
         topic,
         index,
         leader,

@@ -11,7 +11,7 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import RequestError
 
 
-async def replicas_now(
+async def fetch_replicas(
     admin: AdminClient, keys: Collection[TopicPartition]
 ) -> dict[TopicPartition, Replicas]:
     """Fetch the current replicas of the partitions. Raises RequestError if one does not exist."""
@@ -24,12 +24,12 @@ async def replicas_now(
     return {key: current[key] for key in keys}
 
 
-async def refuse_other_replicas(admin: AdminClient, planned: Mapping[TopicPartition, Replicas]) -> None:
+async def check_replicas_unchanged(admin: AdminClient, planned: Mapping[TopicPartition, Replicas]) -> None:
     """Raise RequestError if a partition's replicas have changed since the plan was made.
 
     Otherwise, a replica that was added in the meantime would be removed without appearing in the plan.
     """
-    for (topic, index), replicas in (await replicas_now(admin, planned)).items():
+    for (topic, index), replicas in (await fetch_replicas(admin, planned)).items():
         if replicas != planned[topic, index]:
             text = (
                 f"Nothing was reassigned: the replicas of {topic}-{index} have changed since the plan was made. "

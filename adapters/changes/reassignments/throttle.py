@@ -12,18 +12,22 @@ from dataclasses import field
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.reassignments.throttled_replicas import ALL, entries, is_damaged
+from ktui.adapters.changes.reassignments.throttled_replicas import (
+    ALL_REPLICAS,
+    has_empty_entry,
+    split_entries,
+)
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.client.requests.config_values import ConfigSource, ResourceType
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
-    ConnectionBroke,
+    ConnectionLostError,
     ProtocolError,
     RequestError,
 )
@@ -31,17 +35,17 @@ from ktui.frozen import frozen
 
 LEADER_RATE: Final = "leader.replication.throttled.rate"
 FOLLOWER_RATE: Final = "follower.replication.throttled.rate"
-RATES: Final = (LEADER_RATE, FOLLOWER_RATE)
+RATE_CONFIGS: Final = (LEADER_RATE, FOLLOWER_RATE)
 LEADER_REPLICAS: Final = "leader.replication.throttled.replicas"
 FOLLOWER_REPLICAS: Final = "follower.replication.throttled.replicas"
-REPLICAS: Final = (LEADER_REPLICAS, FOLLOWER_REPLICAS)
-CLEAR: Final = "ktui partition reassignments --clear-throttle"
-Values = Mapping[str, str | None]
+REPLICA_CONFIGS: Final = (LEADER_REPLICAS, FOLLOWER_REPLICAS)
+CLEAR_THROTTLE_COMMAND: Final = "ktui partition reassignments --clear-throttle"
+ThrottleConfigs = Mapping[str, str | None]
 """Dynamically set configs by name. A value is None if it is set but the broker does not report it (Kafka 2.4)."""
 
 
 @frozen
-class Throttled:
+class ThrottleStatus:
     """The brokers and topics that currently have a replication throttle."""
 
     brokers: Mapping[int, int | None]
@@ -64,10 +68,14 @@ class Throttled:
         return bool(self.brokers or self.topics)
 
 
-async def look_at(admin: AdminClient, topics: Iterable[str], known: Collection[int] = ()) -> Throttled:
+async def fetch_throttle_status(
+    admin: AdminClient, topics: Iterable[str], known: Collection[int] = ()
+) -> ThrottleStatus:
     """Find out which brokers, and which of these topics, are throttled. `known` lists the brokers that should be up."""
     up = (await admin.identity()).brokers
-    results = await asyncio.gather(*(rates_of(admin, broker) for broker in up), return_exceptions=True)
+    results = await asyncio.gather(
+        *(fetch_throttle_rates(admin, broker) for broker in up), return_exceptions=True
+    )
     brokers: dict[int, int | None] = {}
     unread: list[int] = []
     for broker, rates in zip(up, results, strict=True):
@@ -75,8 +83,8 @@ async def look_at(admin: AdminClient, topics: Iterable[str], known: Collection[i
             unread.append(broker)
         elif rates:
             brokers[broker] = _lowest_rate(rates)
-    lists = await lists_of(admin, tuple(topics))
-    return Throttled(
+    lists = await fetch_throttled_replicas(admin, tuple(topics))
+    return ThrottleStatus(
         brokers,
         tuple(name for name, values in lists.items() if _has_explicit_replicas(values)),
         tuple(unread),
@@ -85,28 +93,30 @@ async def look_at(admin: AdminClient, topics: Iterable[str], known: Collection[i
             name: value
             for name, values in lists.items()
             for value in values.values()
-            if value is not None and is_damaged(value)
+            if value is not None and has_empty_entry(value)
         },
         next((rates for rates in results if isinstance(rates, AuthorizationError)), None),
     )
 
 
-async def rates_of(admin: AdminClient, broker: int) -> Values:
+async def fetch_throttle_rates(admin: AdminClient, broker: int) -> ThrottleConfigs:
     """Return the throttle rates that are set dynamically on this particular broker."""
     values = await read_configs(admin, ConfigOwner.broker(broker))
     return {
         key: value.value
-        for key in RATES
+        for key in RATE_CONFIGS
         if (value := values.get(key)) is not None and value.source is ConfigSource.BROKER
     }
 
 
-async def lists_of(admin: AdminClient, topics: Sequence[str]) -> Mapping[str, Values]:
+async def fetch_throttled_replicas(
+    admin: AdminClient, topics: Sequence[str]
+) -> Mapping[str, ThrottleConfigs]:
     """Return the throttled-replica configs by topic, omitting topics that are missing or may not be read."""
     if not topics:
         return {}
     response = await admin.client.on_any_broker(
-        ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs(link, topics, REPLICAS)
+        ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs(link, topics, REPLICA_CONFIGS)
     )
     return {
         topic: {value.name: value.value for value in values.values() if value.source is ConfigSource.TOPIC}
@@ -115,7 +125,7 @@ async def lists_of(admin: AdminClient, topics: Sequence[str]) -> Mapping[str, Va
     }
 
 
-async def take_off(
+async def clear_throttles(
     admin: AdminClient, brokers: Collection[int], topics: Iterable[str], timeout_s: float
 ) -> dict[ConfigOwner, AdapterError]:
     """Delete the throttle configs of these brokers and topics, and return the errors by resource.
@@ -125,21 +135,25 @@ async def take_off(
     failed: dict[ConfigOwner, AdapterError] = {}
     for topic in topics:
         try:
-            lists = (await lists_of(admin, (topic,))).get(topic, {})
-            retained = {key for key, value in lists.items() if entries(value) == (ALL,)}
-            deletions = dict.fromkeys(key for key in REPLICAS if key not in retained)
-            await alter(admin, ConfigOwner.topic(topic), deletions, timeout_s)
+            lists = (await fetch_throttled_replicas(admin, (topic,))).get(topic, {})
+            retained = {key for key, value in lists.items() if split_entries(value) == (ALL_REPLICAS,)}
+            deletions = dict.fromkeys(key for key in REPLICA_CONFIGS if key not in retained)
+            await alter_throttle_configs(admin, ConfigOwner.topic(topic), deletions, timeout_s)
         except AdapterError as error:
             failed[ConfigOwner.topic(topic)] = error
     for broker in brokers:
         try:
-            await alter(admin, ConfigOwner.broker(broker), dict.fromkeys(RATES), timeout_s)
+            await alter_throttle_configs(
+                admin, ConfigOwner.broker(broker), dict.fromkeys(RATE_CONFIGS), timeout_s
+            )
         except AdapterError as error:
             failed[ConfigOwner.broker(broker)] = error
     return failed
 
 
-async def alter(admin: AdminClient, owner: ConfigOwner, values: Values, timeout_s: float) -> None:
+async def alter_throttle_configs(
+    admin: AdminClient, owner: ConfigOwner, values: ThrottleConfigs, timeout_s: float
+) -> None:
     """Set configs on a broker or topic, deleting those whose value is None. Retries once if the response is lost.
 
     Raises RequestError if the cluster refuses the change.
@@ -150,7 +164,7 @@ async def alter(admin: AdminClient, owner: ConfigOwner, values: Values, timeout_
     ]
 
     async def send() -> ChangeResult:
-        if owner.kind is ResourceType.BROKER:
+        if owner.kind is ConfigResourceType.BROKER:
             response = await admin.client.on_broker(
                 ApiKey.INCREMENTAL_ALTER_CONFIGS,
                 int(owner.name),
@@ -166,7 +180,7 @@ async def alter(admin: AdminClient, owner: ConfigOwner, values: Values, timeout_
 
     try:
         result = await send()
-    except (ConnectionBroke, ProtocolError) as lost:
+    except (ConnectionLostError, ProtocolError) as lost:
         try:
             result = await send()  # The request is idempotent.
         except AdapterError:
@@ -178,12 +192,12 @@ async def alter(admin: AdminClient, owner: ConfigOwner, values: Values, timeout_
         raise RequestError(result.code, result.code_name, text)
 
 
-def _lowest_rate(rates: Values) -> int | None:
+def _lowest_rate(rates: ThrottleConfigs) -> int | None:
     """Return the lowest of a broker's throttle rates, or None if none is reported."""
     reported = [int(rate) for rate in rates.values() if rate is not None and rate.isdecimal()]
     return min(reported, default=None)
 
 
-def _has_explicit_replicas(values: Values) -> bool:
+def _has_explicit_replicas(values: ThrottleConfigs) -> bool:
     """Return whether a topic lists individual throttled replicas, as a reassignment does, rather than `*`."""
-    return any(value is not None and entries(value) != (ALL,) for value in values.values())
+    return any(value is not None and split_entries(value) != (ALL_REPLICAS,) for value in values.values())

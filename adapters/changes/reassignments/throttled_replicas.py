@@ -11,37 +11,37 @@ from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
 
-ALL: Final = "*"
+ALL_REPLICAS: Final = "*"
 """The entry that throttles all replicas. It is never combined with others, and is kept because a user set it on
 purpose.
 """
 
 
-def entries(value: str | None) -> tuple[str, ...]:
+def split_entries(value: str | None) -> tuple[str, ...]:
     """Split a throttled-replica list into its non-empty entries."""
     return tuple(entry for part in (value or "").split(",") if (entry := part.strip()))
 
 
-def is_damaged(value: str) -> bool:
+def has_empty_entry(value: str) -> bool:
     """Return whether a list has an empty entry (`,0:1`), which keeps brokers from 2.6 to 3.2 from starting."""
     return bool(value) and not all(part.strip() for part in value.split(","))
 
 
-def merged(value: str | None, added: Iterable[str]) -> str:
+def add_entries(value: str | None, added: Iterable[str]) -> str:
     """Return the throttled-replica list with these entries added. A list of `*` stays `*`."""
-    current = entries(value)
-    return ALL if ALL in current else ",".join(dict.fromkeys((*current, *added)))
+    current = split_entries(value)
+    return ALL_REPLICAS if ALL_REPLICAS in current else ",".join(dict.fromkeys((*current, *added)))
 
 
-def without(value: str | None, gone: Collection[str]) -> str | None:
+def remove_entries(value: str | None, gone: Collection[str]) -> str | None:
     """Return the throttled-replica list without these entries, or None if nothing is left."""
-    return ",".join(entry for entry in entries(value) if entry not in gone) or None
+    return ",".join(entry for entry in split_entries(value) if entry not in gone) or None
 
 
-def kept_after(value: str | None, topic: str, moving: Collection[TopicPartition]) -> frozenset[str]:
+def entries_to_keep(value: str | None, topic: str, moving: Collection[TopicPartition]) -> frozenset[str]:
     """Return the existing entries that must remain after a reassignment.
 
     Entries for the partitions in `moving`, which were already being reassigned when it started, are not kept.
     """
     moved = {str(index) for name, index in moving if name == topic}
-    return frozenset(entry for entry in entries(value) if entry.partition(":")[0] not in moved)
+    return frozenset(entry for entry in split_entries(value) if entry.partition(":")[0] not in moved)

@@ -6,31 +6,31 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.changes.reassignments.move_file import read_moves
+from ktui.adapters.changes.reassignments.move_file import read_reassignment_file
 from ktui.adapters.changes.reassignments.partition_selection import (
-    Running,
-    Topics,
-    moves_off,
-    moves_to_factor,
+    RunningReassignments,
+    TopicSelection,
+    plan_broker_drain,
+    plan_replication_factor,
 )
 from ktui.adapters.changes.reassignments.planner import Replicas
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.typed.fields import Field, OneOf, bytes_a_second, whole_number
+from ktui.adapters.typed.fields import Field, OneOf, parse_byte_rate, parse_whole_number
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 ChosenPartitions = dict[str, tuple[int, ...]]
 _MAX_LISTED_TOPICS: Final = 5
-OFF_BROKER: Final = "drain a broker"
-MOVE_FIELDS: Final = (
+DRAIN_BROKER_LABEL: Final = "drain a broker"
+REASSIGN_FIELDS: Final = (
     OneOf("how", "Action", (
         Field("factor", "change replication factor",
               "Change the replication factor to N.", option="--replication-factor",
-              metavar="N", read=whole_number, value_label="Replication factor", hint="replicas per partition"),
-        Field("from_broker", OFF_BROKER, "Move all replicas off this broker.", option="--from-broker", metavar="ID",
-              read=whole_number, value_label="Broker", hint="broker ID"),
+              metavar="N", read=parse_whole_number, value_label="Replication factor", hint="replicas per partition"),
+        Field("from_broker", DRAIN_BROKER_LABEL, "Move all replicas off this broker.", option="--from-broker", metavar="ID",
+              read=parse_whole_number, value_label="Broker", hint="broker ID"),
         Field("moves", "assign manually",
               "Assign a partition to these brokers (repeatable).", option="--move", metavar="TOPIC:P=ID:ID",
               is_many=True, value_label="Assignments", hint="orders:0=1:2"),
@@ -42,16 +42,16 @@ MOVE_FIELDS: Final = (
           is_many=True, hint="empty: all topics; required to change the RF"),
     Field("throttle", "Throttle",
           "Limit replication to this many bytes per second per broker, e.g. 20M.", option="--throttle",
-          metavar="BYTES", read=bytes_a_second, hint="bytes/s per broker, e.g. 20M; empty: no throttle"),
+          metavar="BYTES", read=parse_byte_rate, hint="bytes/s per broker, e.g. 20M; empty: no throttle"),
 )  # fmt: skip
 
 
 @method_aliases(chosen="plan_moves", drained="drained_broker", told="explicit_moves")
 @frozen
-class WantedMoves:
+class ReassignmentRequest:
     """The user's choice of reassignment: a replication factor, a broker to drain, explicit assignments or a file."""
 
-    topics: Topics = ()
+    topics: TopicSelection = ()
     factor: int | None = None
     from_broker: int | None = None
     moves: tuple[str, ...] = ()
@@ -69,7 +69,11 @@ class WantedMoves:
         """
         if self.file is None and not self.moves:
             return None
-        assignments = parse_moves(self.moves) if self.file is None else read_moves(Path(self.file), note)
+        assignments = (
+            parse_assignments(self.moves)
+            if self.file is None
+            else read_reassignment_file(Path(self.file), note)
+        )
         covered = {topic for topic, _ in assignments}
         for topic in self.topics:
             if topic not in covered:
@@ -81,15 +85,17 @@ class WantedMoves:
             key: replicas for key, replicas in assignments.items() if not self.topics or key[0] in self.topics
         }
 
-    def plan_moves(self, snapshot: ClusterSnapshot, running: Running) -> Mapping[TopicPartition, Replicas]:
+    def plan_moves(
+        self, snapshot: ClusterSnapshot, running: RunningReassignments
+    ) -> Mapping[TopicPartition, Replicas]:
         """Compute the reassignments that change the replication factor or drain the broker."""
         if self.factor is not None:
-            return moves_to_factor(snapshot, self.topics, self.factor, running)
+            return plan_replication_factor(snapshot, self.topics, self.factor, running)
         assert self.from_broker is not None
-        return moves_off(snapshot, self.from_broker, self.topics or None, running)
+        return plan_broker_drain(snapshot, self.from_broker, self.topics or None, running)
 
 
-NOTHING_WANTED: Final = WantedMoves()
+EMPTY_REASSIGNMENT_REQUEST: Final = ReassignmentRequest()
 
 
 def parse_partitions(words: Sequence[str]) -> ChosenPartitions:
@@ -111,7 +117,7 @@ def parse_partitions(words: Sequence[str]) -> ChosenPartitions:
     return {topic: () if topic in whole_topics else indexes for topic, indexes in chosen.items()}
 
 
-def parse_moves(words: Sequence[str]) -> dict[TopicPartition, Replicas]:
+def parse_assignments(words: Sequence[str]) -> dict[TopicPartition, Replicas]:
     """Parse assignments such as `orders:0=1:2:3` into replicas by partition. Raises ConfigError if one is invalid."""
     moves: dict[TopicPartition, Replicas] = {}
     for argument in words:

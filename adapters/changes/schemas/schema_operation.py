@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import TypeVar
 
-from ktui.adapters.changes.change import Change, Subject, SubjectKind
+from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.operation import Operation
-from ktui.adapters.changes.plan import Plan
+from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.common.errors import RequestError
-from ktui.adapters.schemas.subjects import SubjectRegistry, possible_topics, topic_of
+from ktui.adapters.schemas.subjects import SubjectRegistry, possible_topics, subject_topic
 from ktui.frozen import frozen
 
 ALL_SUBJECTS = "all subjects"
@@ -28,7 +28,7 @@ class SchemaChange(Change):
     """The subject to change, or None for all subjects."""
 
 
-def changed_meanwhile(subject: str, undone: str) -> RequestError:
+def subject_modified_error(subject: str, undone: str) -> RequestError:
     """Return the error for a subject that was modified after the plan was made."""
     text = (
         f"{subject} was not {undone}: it has been modified since the plan was made. Review it and try again."
@@ -45,16 +45,16 @@ class SchemaOperation(Operation[C]):
     The values that a change is built from must include `registry` as well as the fields.
     """
 
-    def subject(self, change: C) -> Subject:
-        return Subject(SubjectKind.SCHEMA, (change.subject or ALL_SUBJECTS,))
+    def subject(self, change: C) -> ChangeSubject:
+        return ChangeSubject(SubjectKind.SCHEMA, (change.subject or ALL_SUBJECTS,))
 
     def topics(self, change: C) -> Collection[str]:
         """Return the topic that the subject is named after, or every candidate if the name is ambiguous."""
         if change.subject is None:
             return ()
-        topic = topic_of(change.subject)
+        topic = subject_topic(change.subject)
         return possible_topics(change.subject) if topic is None else (topic,)
 
-    def parameters(self, plan: Plan, change: C) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: C) -> Mapping[str, object]:
         """Return the registry's URL and the plan's facts for the audit log."""
         return {"registry": change.registry.url, "facts": list(plan.facts)}

@@ -10,16 +10,16 @@ from functools import partial
 from typing import Any, Final
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import Subject, SubjectKind
+from ktui.adapters.changes.change import ChangeSubject, SubjectKind
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
-from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue, ResourceType
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.typed.duration_text import duration_text
-from ktui.adapters.typed.fields import Field, OneOf, each_line, whole_number
+from ktui.adapters.typed.duration_text import format_exact_duration
+from ktui.adapters.typed.fields import Field, OneOf, parse_whole_number, split_lines
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -37,64 +37,64 @@ _SECRET_KEY_PATTERN: Final = re.compile(
 class ConfigOwner:
     """A resource that has configs: a topic, one broker, or the defaults for all brokers."""
 
-    kind: ResourceType
+    kind: ConfigResourceType
     name: str
 
     @staticmethod
     def topic(name: str) -> ConfigOwner:
         """Create the owner for a topic's configs."""
-        return ConfigOwner(ResourceType.TOPIC, name)
+        return ConfigOwner(ConfigResourceType.TOPIC, name)
 
     @staticmethod
     def broker(broker_id: int) -> ConfigOwner:
         """Create the owner for one broker's configs."""
-        return ConfigOwner(ResourceType.BROKER, str(broker_id))
+        return ConfigOwner(ConfigResourceType.BROKER, str(broker_id))
 
     @staticmethod
     def all_brokers() -> ConfigOwner:
         """Create the owner for the cluster-wide broker defaults."""
-        return ConfigOwner(ResourceType.BROKER, ALL_BROKERS)
+        return ConfigOwner(ConfigResourceType.BROKER, ALL_BROKERS)
 
     @property
-    def subject(self) -> Subject:
+    def subject(self) -> ChangeSubject:
         """Return this resource as the subject of a change."""
-        if self.kind is ResourceType.TOPIC:
-            return Subject.topics(self.name)
+        if self.kind is ConfigResourceType.TOPIC:
+            return ChangeSubject.topics(self.name)
         return (
-            Subject(SubjectKind.CLUSTER)
+            ChangeSubject(SubjectKind.CLUSTER)
             if self.name == ALL_BROKERS
-            else Subject(SubjectKind.BROKER, (self.name,))
+            else ChangeSubject(SubjectKind.BROKER, (self.name,))
         )
 
     @property
     def text(self) -> str:
         """Return a short description, such as `orders`, `broker 3` or `all brokers`."""
-        if self.kind is ResourceType.TOPIC:
+        if self.kind is ConfigResourceType.TOPIC:
             return self.name
         return f"broker {self.name}" if self.name != ALL_BROKERS else "all brokers"
 
     @property
     def subject_text(self) -> str:
         """Return the resource with its verb, to start a sentence: `orders was` or `all brokers were`."""
-        is_all = self.kind is ResourceType.BROKER and self.name == ALL_BROKERS
+        is_all = self.kind is ConfigResourceType.BROKER and self.name == ALL_BROKERS
         return f"{self.text} {'were' if is_all else 'was'}"
 
     @property
     def option_args(self) -> tuple[str, ...]:
         """Return the options that select this resource, for both ktui and kafka-configs."""
-        if self.kind is ResourceType.TOPIC:
+        if self.kind is ConfigResourceType.TOPIC:
             return ("--topic", self.name)
         return ("--broker", self.name) if self.name != ALL_BROKERS else ("--broker-defaults",)
 
     @property
     def own_source(self) -> ConfigSource:
         """Return the config source that brokers report for values set directly on this resource."""
-        if self.kind is ResourceType.TOPIC:
+        if self.kind is ConfigResourceType.TOPIC:
             return ConfigSource.TOPIC
         return ConfigSource.BROKER_DEFAULT if self.name == ALL_BROKERS else ConfigSource.BROKER
 
 
-SETTINGS: Final = Field("sets", "Other configs", metavar="KEY=VALUE...", is_needed=True, is_many=True, split=each_line,
+SETTINGS: Final = Field("sets", "Other configs", metavar="KEY=VALUE...", is_needed=True, is_many=True, split=split_lines,
                         hint="NAME=VALUE, one per line; ctrl+n completes")  # fmt: skip
 SETTING_FIELDS: Final = (
     SETTINGS,
@@ -107,14 +107,14 @@ SETTING_FIELDS: Final = (
               value_label="Topics"),
         Field("broker", "a broker",
               "Change the configs of this broker.", option="--broker", metavar="ID", value_label="Broker",
-              read=lambda text, now: whole_number(text.removeprefix("+"), now)),
+              read=lambda text, now: parse_whole_number(text.removeprefix("+"), now)),
         Field("broker_defaults", "all brokers", "Change the cluster-wide broker defaults.", option="--broker-defaults",
               is_flag=True),
     )),
 )  # fmt: skip
 
 
-def owners_of(way: str, value: Any) -> tuple[ConfigOwner, ...]:
+def config_owners_from_field(way: str, value: Any) -> tuple[ConfigOwner, ...]:
     """Return the resources that the `whose` field selects: several topics, one broker or all brokers."""
     if way == "topic":
         return tuple(map(ConfigOwner.topic, dict.fromkeys(value)))
@@ -129,7 +129,7 @@ async def read_configs(
     For all brokers, these are the cluster-wide defaults, plus one broker's values for the keys that have none.
     A value that was set dynamically on only that broker is reported as unknown.
     """
-    if owner.kind is ResourceType.TOPIC:
+    if owner.kind is ConfigResourceType.TOPIC:
         return await admin.client.on_any_broker(
             ApiKey.DESCRIBE_CONFIGS,
             lambda link: describe_topic_configs_all(
@@ -169,7 +169,7 @@ def _without_dynamic_value(value: ConfigValue) -> ConfigValue:
     return value
 
 
-def plain(value: str) -> tuple[str | Decimal, ...]:
+def normalize_config_value(value: str) -> tuple[str | Decimal, ...]:
     """Return a form of a config value that can be compared regardless of its spelling.
 
     Brokers report `01000` as 1000, `TRUE` as true and `a, b` as a,b.
@@ -188,24 +188,24 @@ def _normalize_item(text: str) -> str | Decimal:
     return number if number.is_finite() else text
 
 
-def shown(value: ConfigValue | None) -> str:
+def format_config_with_source(value: ConfigValue | None) -> str:
     """Format a config's value and source for display, masking secrets as ***."""
     if value is None:
         return "unknown"
     text = SECRET if value.is_sensitive else "(none)" if value.value is None else value.value
-    return f"{for_people(value.name, text)} ({value.source.value})"
+    return f"{humanize_config_value(value.name, text)} ({value.source.value})"
 
 
-def for_people(key: str, value: str) -> str:
+def humanize_config_value(key: str, value: str) -> str:
     """Format a `.ms` value as a duration, such as `7d` for 604800000.
 
     The result is exact and is valid as input. Other values, and those that are not whole seconds, are
     unchanged.
     """
     is_time = key.endswith(".ms") and value.isascii() and value.isdigit() and value.endswith("000")
-    return duration_text(int(value)) if is_time else value
+    return format_exact_duration(int(value)) if is_time else value
 
 
-def hidden(key: str, value: str, secret_keys: Collection[str]) -> str:
+def mask_secret_config(key: str, value: str, secret_keys: Collection[str]) -> str:
     """Return *** if the key is in `secret_keys` or its name suggests a secret, and otherwise the value."""
     return SECRET if key in secret_keys or _SECRET_KEY_PATTERN.search(key) else value

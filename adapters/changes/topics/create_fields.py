@@ -5,18 +5,22 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui.adapters.changes.spec import CreateTopic, assignment_of, parse_configs
-from ktui.adapters.cluster.min_isr import any_strict
+from ktui.adapters.changes.spec import CreateTopic, parse_assignment_field, parse_configs
+from ktui.adapters.cluster.min_isr import any_strict_min_isr
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui.adapters.cluster.topic_names import collision_fault
+from ktui.adapters.cluster.topic_names import topic_collision_error
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.typed.durations import duration_ms
-from ktui.adapters.typed.fields import Field, Values, each_line, positive_number
+from ktui.adapters.typed.durations import parse_duration_ms
+from ktui.adapters.typed.fields import Field, Values, parse_positive_number, split_lines
 
 BROKERS_DEFAULT: Final = "broker default"
 POLICIES: Final = (BROKERS_DEFAULT, "delete", "compact", "compact,delete")
 MIN_ISR: Final = "min.insync.replicas"
-OWN_LINES: Final = {"min_isr": MIN_ISR, "retention": "retention.ms", "cleanup": "cleanup.policy"}
+DEDICATED_CONFIG_FIELDS: Final = {
+    "min_isr": MIN_ISR,
+    "retention": "retention.ms",
+    "cleanup": "cleanup.policy",
+}
 """The topic configs that have their own field in the form, by field name."""
 
 
@@ -25,7 +29,7 @@ def parse_duration(text: str) -> str:
     if text.strip().lower() == "forever":
         return "-1"
     try:
-        return str(duration_ms(text))
+        return str(parse_duration_ms(text))
     except ValueError as error:
         raise ValueError(f"{error}, or forever") from None
 
@@ -33,31 +37,31 @@ def parse_duration(text: str) -> str:
 CREATE_FIELDS: Final = (
     Field("name", "Name", metavar="TOPIC", is_needed=True, may_be_blank=True, hint="letters, digits, . _ -"),
     Field("partitions", "Partitions", "Number of partitions.  [default: the brokers' num.partitions]",
-          option="--partitions", metavar="N", read=positive_number),
+          option="--partitions", metavar="N", read=parse_positive_number),
     Field("replication_factor", "Replication factor",
           "Replicas per partition.  [default: the brokers' default.replication.factor]",
           option="--replication-factor", metavar="N",
-          read=positive_number),
-    Field("min_isr", "Min ISR", read=positive_number, is_for_form=True),
+          read=parse_positive_number),
+    Field("min_isr", "Min ISR", read=parse_positive_number, is_for_form=True),
     Field("cleanup", "Cleanup policy", choices=POLICIES, is_for_form=True),
     Field("retention", "Retention", read=lambda text, _: parse_duration(text), is_for_form=True,
           hint="e.g. 7d, 36h, forever; empty: broker default"),
     Field("configs", "Other configs", "Set a topic config (repeatable).", option="--config", metavar="KEY=VALUE",
-          is_many=True, split=each_line, hint="NAME=VALUE, one per line; ctrl+n completes"),
+          is_many=True, split=split_lines, hint="NAME=VALUE, one per line; ctrl+n completes"),
     Field("assignment", "Replica assignment",
           "Broker IDs for each partition, e.g. 1:2,2:3.", option="--replica-assignment",
-          metavar="ID:ID,ID:ID", read=assignment_of,
+          metavar="ID:ID,ID:ID", read=parse_assignment_field,
           hint="e.g. 1:2,2:3, instead of partitions and RF; empty: automatic"),
 )  # fmt: skip
 
 
-def topic_asked(values: Values) -> CreateTopic:
+def topic_from_values(values: Values) -> CreateTopic:
     """Build the topic to create from field values, leaving empty fields to the cluster's defaults.
 
     Raises ConfigError if a config is invalid or given twice.
     """
     configs = parse_configs(values.get("configs", ()))
-    for name, key in OWN_LINES.items():
+    for name, key in DEDICATED_CONFIG_FIELDS.items():
         if values.get(name) not in (None, BROKERS_DEFAULT):
             if key in configs:
                 raise ConfigError(f"set {key} in its own field above")
@@ -66,11 +70,11 @@ def topic_asked(values: Values) -> CreateTopic:
     return CreateTopic(values.get("name", ""), *numbers, configs, values.get("assignment"))
 
 
-def cluster_faults(snapshot: ClusterSnapshot, topic: CreateTopic) -> Iterator[tuple[str, str]]:
+def cluster_field_errors(snapshot: ClusterSnapshot, topic: CreateTopic) -> Iterator[tuple[str, str]]:
     """Yield a field name and an error message for each conflict between a new topic and the cluster snapshot."""
     if snapshot.topics.get(topic.name) is not None:
         yield "name", "A topic with this name already exists."
-    elif collision := collision_in(snapshot, topic.name):
+    elif collision := find_name_collision(snapshot, topic.name):
         yield "name", collision
     if not snapshot.brokers_loaded:
         return
@@ -81,7 +85,7 @@ def cluster_faults(snapshot: ClusterSnapshot, topic: CreateTopic) -> Iterator[tu
     if (
         min_isr.isdecimal()
         and 0 < factor < int(min_isr)
-        and any_strict(broker.version for broker in snapshot.brokers)
+        and any_strict_min_isr(broker.version for broker in snapshot.brokers)
     ):
         yield "min_isr", f"exceeds the replication factor ({factor}): acks=all writes would always fail"
     if unknown := [
@@ -90,7 +94,7 @@ def cluster_faults(snapshot: ClusterSnapshot, topic: CreateTopic) -> Iterator[tu
         yield "assignment", f"broker {min(unknown)} does not exist"
 
 
-def collision_in(snapshot: ClusterSnapshot, name: str) -> str | None:
+def find_name_collision(snapshot: ClusterSnapshot, name: str) -> str | None:
     """Return an error message if the name collides with an existing topic, or else None.
 
     Kafka treats `.` and `_` as the same character, so only names of equal length can collide.
@@ -98,4 +102,4 @@ def collision_in(snapshot: ClusterSnapshot, name: str) -> str | None:
     same_length = (
         other for chunk in snapshot.topics.chunks for other in chunk.names if len(other) == len(name)
     )
-    return collision_fault(name, same_length)
+    return topic_collision_error(name, same_length)

@@ -13,11 +13,11 @@ from pathlib import Path
 from typing import Any, Final
 from uuid import UUID
 
-from ktui.adapters.changes.audit import sync_folder
+from ktui.adapters.changes.audit import sync_directory
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.spec import CreateTopic
 from ktui.adapters.cluster.topic_ids import topic_id_text
-from ktui.adapters.common.errors import ConfigError, GuardRefused
+from ktui.adapters.common.errors import ConfigError, GuardError
 from ktui.adapters.common.json_file import read_json
 from ktui.frozen import frozen
 
@@ -27,7 +27,7 @@ _MAX_NAME_LENGTH: Final = 120
 
 
 @frozen
-class Definition:
+class TopicDefinition:
     """A topic's name, ID, replica assignment and config overrides."""
 
     name: str
@@ -56,7 +56,7 @@ class Definition:
 
 
 def save_definition(
-    definition: Definition,
+    definition: TopicDefinition,
     folder: Path,
     *,
     cluster_id: str | None,
@@ -65,7 +65,7 @@ def save_definition(
 ) -> Path:
     """Write a topic definition to a new JSON file in `folder` and return its path.
 
-    The directory is created with mode 0700 and the file with 0600. Raises `GuardRefused` if writing fails.
+    The directory is created with mode 0700 and the file with 0600. Raises `GuardError` if writing fails.
     """
     saved_at = now or datetime.now(UTC)
     document = {
@@ -85,7 +85,7 @@ def save_definition(
         folder.mkdir(parents=True, mode=0o700, exist_ok=True)
         _write_new_file(path, json.dumps(document, indent=2, ensure_ascii=False) + "\n")
     except OSError as error:
-        raise GuardRefused(
+        raise GuardError(
             GuardName.SAVE,
             f"Cannot save the topic definition to {path} ({error.strerror or error}). Nothing was changed.",
         ) from error
@@ -133,12 +133,12 @@ def _read_json_object(path: Path) -> dict[str, Any]:
     return document
 
 
-def topic_id_of(uuid: UUID | None) -> bytes | None:
+def topic_id_from_uuid(uuid: UUID | None) -> bytes | None:
     """Return a topic ID as 16 bytes, or None if it is absent or all zeros, which servers send for "no ID"."""
     return None if uuid is None or uuid.int == 0 else uuid.bytes
 
 
-def _file_name(definition: Definition, saved_at: datetime) -> str:
+def _file_name(definition: TopicDefinition, saved_at: datetime) -> str:
     """Return the file name for a definition, made of the sanitized topic name, the time and the topic ID."""
     safe_name = re.sub(r"[^a-zA-Z0-9._-]", "_", definition.name)[:_MAX_NAME_LENGTH]
     id_part = topic_id_text(definition.topic_id) or "no-id"
@@ -157,4 +157,4 @@ def _write_new_file(path: Path, text: str) -> None:
         with contextlib.suppress(OSError):
             path.unlink()
         raise
-    sync_folder(path.parent)
+    sync_directory(path.parent)

@@ -8,13 +8,13 @@ from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.types import OffsetRange, TopicDescription
 
 
-async def extents_of(admin: AdminClient, topic: TopicDescription) -> dict[int, OffsetRange]:
+async def fetch_offset_ranges(admin: AdminClient, topic: TopicDescription) -> dict[int, OffsetRange]:
     """Return the offset ranges by partition index, without the partitions whose offsets are unknown."""
     results = await admin.client.offset_ranges(topic.topic_partitions, LeaderMap([topic]))
     return {index: offsets for (_, index), offsets in known_values(results).items()}
 
 
-def offsets_in(topic: TopicDescription, extents: dict[int, OffsetRange]) -> int | None:
+def total_offset_span(topic: TopicDescription, extents: dict[int, OffsetRange]) -> int | None:
     """Return the sum of end minus start offset over all partitions, or None if a partition's range is unknown."""
     if any(partition.index not in extents for partition in topic.partitions):
         return None

@@ -9,7 +9,7 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import NoResponseError
 
 
-async def last_write(admin: AdminClient, topic: TopicDescription) -> int | None:
+async def fetch_last_write(admin: AdminClient, topic: TopicDescription) -> int | None:
     """Return the topic's newest record timestamp in epoch milliseconds, or None if no leader reports one.
 
     None does not prove that the topic is empty, because leaders do not look into tiered storage. Raises

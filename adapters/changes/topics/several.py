@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-MOST: Final = 50
+MAX_BULK_TOPICS: Final = 50
 """The maximum number of topics in one change. A longer list would be confirmed without being read."""
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator
 
-from ktui.adapters.changes.admin import Defaults, Identity
+from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
 from ktui.adapters.changes.spec import CreateTopic
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
@@ -13,7 +13,7 @@ _SAFE_REPLICAS = 3
 
 
 def create_warnings(
-    spec: CreateTopic, defaults: Defaults, live_brokers: Collection[int], *, is_strict: bool = False
+    spec: CreateTopic, defaults: TopicDefaults, live_brokers: Collection[int], *, is_strict: bool = False
 ) -> tuple[str, ...]:
     """Return the warnings for a topic that is about to be created.
 
@@ -22,14 +22,14 @@ def create_warnings(
     return tuple(_create_warnings(spec, defaults, live_brokers, is_strict))
 
 
-def asked_replication_factor(spec: CreateTopic, defaults: Defaults) -> int | None:
+def effective_replication_factor(spec: CreateTopic, defaults: TopicDefaults) -> int | None:
     """Return the replication factor that a new topic will have, or None if it is unknown."""
     if spec.assignment:
         return len(spec.assignment[0])
     return spec.replication_factor if spec.replication_factor is not None else defaults.replication_factor
 
 
-def asked_min_isr(spec: CreateTopic, defaults: Defaults) -> int | None:
+def effective_new_min_isr(spec: CreateTopic, defaults: TopicDefaults) -> int | None:
     """Return the `min.insync.replicas` that a new topic will have, or None if it is unknown."""
     text = spec.configs.get("min.insync.replicas")
     if text is None:
@@ -38,10 +38,10 @@ def asked_min_isr(spec: CreateTopic, defaults: Defaults) -> int | None:
 
 
 def _create_warnings(
-    spec: CreateTopic, defaults: Defaults, live_brokers: Collection[int], is_strict: bool
+    spec: CreateTopic, defaults: TopicDefaults, live_brokers: Collection[int], is_strict: bool
 ) -> Iterator[str]:
     """Yield warnings about a new topic's replication factor, min ISR, replica assignment and name."""
-    factor, min_isr = asked_replication_factor(spec, defaults), asked_min_isr(spec, defaults)
+    factor, min_isr = effective_replication_factor(spec, defaults), effective_new_min_isr(spec, defaults)
     if factor is not None and factor > len(live_brokers):
         yield (
             f"Replication factor {factor} is too high: the cluster has only "
@@ -67,15 +67,15 @@ def _create_warnings(
             )
     unknown = sorted({broker for row in spec.assignment or () for broker in row} - set(live_brokers))
     if unknown:
-        yield f"The replica assignment uses unavailable brokers: {named_brokers(unknown)} not up."
+        yield f"The replica assignment uses unavailable brokers: {brokers_with_verb(unknown)} not up."
     if "." in spec.name and "_" in spec.name:
         yield "The name contains both '.' and '_', which can collide in Kafka's metric names."
 
 
 def delete_warnings(
     topic: TopicDescription,
-    identity: Identity,
-    defaults: Defaults,
+    identity: ClusterInfo,
+    defaults: TopicDefaults,
     *,
     has_overrides: bool,
     is_tiered: bool = False,
@@ -87,7 +87,11 @@ def delete_warnings(
 
 
 def _delete_warnings(
-    topic: TopicDescription, identity: Identity, defaults: Defaults, has_overrides: bool, is_tiered: bool
+    topic: TopicDescription,
+    identity: ClusterInfo,
+    defaults: TopicDefaults,
+    has_overrides: bool,
+    is_tiered: bool,
 ) -> Iterator[str]:
     """Yield warnings about anything that could block, delay, undo or widen a topic's deletion."""
     if defaults.is_deletion_on is False:
@@ -117,11 +121,11 @@ def _delete_warnings(
     down = missing_brokers(replica_brokers(p.replicas for p in topic.partitions), identity)
     if down and identity.mode is not Mode.ZOOKEEPER:
         yield (
-            f"{named_brokers(down).capitalize()} down. Offline replicas will be removed when their broker comes "
+            f"{brokers_with_verb(down).capitalize()} down. Offline replicas will be removed when their broker comes "
             "back."
         )
     elif down:
-        yield f"{named_brokers(down).capitalize()} down. The deletion will be queued until all replicas are online."
+        yield f"{brokers_with_verb(down).capitalize()} down. The deletion will be queued until all replicas are online."
 
 
 def replica_brokers(replicas: Iterable[Iterable[int]]) -> set[int]:
@@ -129,7 +133,7 @@ def replica_brokers(replicas: Iterable[Iterable[int]]) -> set[int]:
     return {broker for row in replicas for broker in row}
 
 
-def missing_brokers(holders: Iterable[int], identity: Identity) -> list[int]:
+def missing_brokers(holders: Iterable[int], identity: ClusterInfo) -> list[int]:
     """Return the sorted IDs of the given brokers that are not active."""
     return sorted(set(holders) - identity.brokers.keys())
 
@@ -138,7 +142,7 @@ def _format_broker_count(number: int) -> str:
     return "1 broker" if number == 1 else f"{number} brokers"
 
 
-def named_brokers(brokers: Collection[int]) -> str:
+def brokers_with_verb(brokers: Collection[int]) -> str:
     """Return the start of a sentence about brokers, such as `broker 2 is` or `brokers 2 and 3 are`."""
     ids = [str(broker) for broker in brokers]
     return f"broker {ids[0]} is" if len(ids) == 1 else f"brokers {', '.join(ids[:-1])} and {ids[-1]} are"

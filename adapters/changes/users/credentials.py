@@ -9,17 +9,17 @@ from typing import ClassVar, Final, TypeVar
 
 from ktui.adapters.acls.requests.scram_users import SHA_256, SHA_512, describe_scram_users
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import Change, Subject, SubjectKind
-from ktui.adapters.changes.endings import Evidence, Proof
+from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
+from ktui.adapters.changes.endings import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation
-from ktui.adapters.changes.plan import Plan
+from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
-from ktui.adapters.typed.fields import Field, Now
+from ktui.adapters.typed.fields import Field, FieldTimeContext
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -28,7 +28,7 @@ Iterations = Mapping[str, int]
 """The SCRAM iteration count for each mechanism."""
 
 
-def mechanism(text: str, now: Now) -> str:
+def parse_mechanism(text: str, now: FieldTimeContext) -> str:
     """Return a SCRAM mechanism name in upper case. Raises ValueError if it is not supported."""
     del now
     if text.upper() not in MECHANISMS:
@@ -55,12 +55,12 @@ class CredentialsChange(Change):
 C = TypeVar("C", bound=CredentialsChange)
 
 
-def mechanism_words(mechanisms: Collection[str]) -> tuple[str, ...]:
+def mechanism_options(mechanisms: Collection[str]) -> tuple[str, ...]:
     """Return a `--mechanism` command-line argument for each mechanism."""
     return tuple(word for name in mechanisms for word in ("--mechanism", name))
 
 
-async def credentials_now(admin: AdminClient, user: str) -> Iterations:
+async def describe_credentials(admin: AdminClient, user: str) -> Iterations:
     """Return a user's iteration count for each mechanism, or an empty mapping if the user does not exist.
 
     Raises AuthorizationError without Describe on the cluster.
@@ -86,10 +86,10 @@ class CredentialsOperation(Operation[C]):
             if name not in MECHANISMS:
                 raise ConfigError(f"Unknown mechanism {name!r}. Use {' or '.join(MECHANISMS)}.")
 
-    def subject(self, change: C) -> Subject:
-        return Subject(SubjectKind.USER, (change.user,))
+    def subject(self, change: C) -> ChangeSubject:
+        return ChangeSubject(SubjectKind.USER, (change.user,))
 
-    def parameters(self, plan: Plan, change: C) -> Mapping[str, object]:
+    def parameters(self, plan: ChangePlan, change: C) -> Mapping[str, object]:
         """Return the iteration counts before and after the change for the audit log."""
         return {
             "before": dict(change.before or {}),
@@ -113,14 +113,14 @@ class CredentialsOperation(Operation[C]):
 
         The newer credentials would be overwritten, or mistaken for proof that this change was applied.
         """
-        if await credentials_now(admin, change.user) != change.before:
+        if await describe_credentials(admin, change.user) != change.before:
             text = (
                 f"{self.not_done_text(change)}: the user's credentials have changed since the plan was made. Review them "
                 "and try again."
             )
             raise RequestError(0, "CHANGED_MEANWHILE", text)
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: C) -> ChangeEvidence:
         context.report_sent(plan)
         lost: dict[str, str] = {}
         failed: dict[str, AdapterError] = {}
@@ -141,7 +141,7 @@ class CredentialsOperation(Operation[C]):
         if not sent:
             raise next(iter(failed.values()))
         reason = next(iter(lost.values()), None)
-        return Evidence(
+        return ChangeEvidence(
             reason,
             await self._verify(context, change, sent, lost),
             done=self.success_message(change, sent),
@@ -165,7 +165,7 @@ class CredentialsOperation(Operation[C]):
             return False  # The credentials look the same with and without the change.
 
         async def read() -> Iterations:
-            current = await credentials_now(context.admin, change.user)
+            current = await describe_credentials(context.admin, change.user)
             return {name: count for name, count in current.items() if name in sent}
 
         return await context.wait_for_proof(Proof(expected, read))

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from ktui.adapters.client.batches.walk import RecordBatch
 
 
-class Aborted:
+class AbortedTransactionFilter:
     """A filter for transaction markers and the batches of aborted transactions.
 
     It must see every batch, in order. As in the Java consumer's `PartitionRecords`, a transaction is aborted

@@ -7,15 +7,15 @@ from collections.abc import Iterator, Sequence
 from itertools import chain, islice
 from typing import Any, Final, Protocol
 
-from ktui.adapters.client.batches.oldest_lz4 import LZ4, inflated
-from ktui.adapters.client.batches.plain_records import plain_records
-from ktui.adapters.client.batches.walk import HEADER_BYTES, RecordBatch, walk
+from ktui.adapters.client.batches.oldest_lz4 import LZ4, decompress_legacy_lz4
+from ktui.adapters.client.batches.plain_records import read_plain_records
+from ktui.adapters.client.batches.walk import HEADER_BYTES, RecordBatch, parse_batches
 from ktui.adapters.client.connections.lean_aiokafka import DefaultRecordBatch, KafkaError, LegacyRecordBatch
-from ktui.adapters.client.protocol.compression import TooLarge, decompress
-from ktui.adapters.common.errors import NotSupported, ProtocolError
+from ktui.adapters.client.protocol.compression import BatchTooLargeError, decompress
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, has_schema_prefix
 
-CHUNK: Final = 2_000
+RECORDS_PER_CHUNK: Final = 2_000
 """The number of records decoded in one call, which is less than a millisecond of work."""
 _ATTRIBUTES_AT: Final = 21
 _LEGACY_KEY_AT: Final = 18
@@ -54,7 +54,7 @@ _READER_ERRORS: Final = (
 """The exceptions that the compiled readers raise for malformed records."""
 
 
-class Raw(Protocol):
+class RawRecord(Protocol):
     """A record with an undecoded key, value and headers. Its timestamp is in ms, and None or -1 if absent."""
 
     @property
@@ -73,8 +73,8 @@ class Raw(Protocol):
     def headers(self) -> Sequence[tuple[str, bytes | None]]: ...
 
 
-def body_of(data: bytes, batch: RecordBatch) -> bytes:
-    """Return the decompressed record bytes of a magic 2 batch. Raises ProtocolError or NotSupported."""
+def decompress_records(data: bytes, batch: RecordBatch) -> bytes:
+    """Return the decompressed record bytes of a magic 2 batch. Raises ProtocolError or NotSupportedError."""
     return _decompress_batch(batch, memoryview(data)[batch.start + HEADER_BYTES : batch.end])
 
 
@@ -93,9 +93,9 @@ def _check_decompressed_size(compressed: memoryview, batch: RecordBatch) -> None
     """
     try:
         decompress(batch.codec, compressed)
-    except TooLarge as error:
+    except BatchTooLargeError as error:
         raise ProtocolError(f"the batch at offset {batch.base_offset} was skipped: {error}") from error
-    except (ProtocolError, NotSupported):
+    except (ProtocolError, NotSupportedError):
         return  # The reader reports the error.
 
 
@@ -108,10 +108,10 @@ def _legacy_payload(data: bytes, batch: RecordBatch) -> memoryview:
     return memoryview(data)[start : min(value_at, batch.end)]
 
 
-def _read_legacy_lz4(compressed: memoryview) -> Iterator[Raw]:
+def _read_legacy_lz4(compressed: memoryview) -> Iterator[RawRecord]:
     """Yield the records in the LZ4 payload of a magic 0 message."""
-    body = inflated(compressed)
-    for inner in walk(body, 0, len(body)):
+    body = decompress_legacy_lz4(compressed)
+    for inner in parse_batches(body, 0, len(body)):
         yield from LegacyRecordBatch(memoryview(body)[inner.start : inner.end], inner.magic)
 
 
@@ -125,11 +125,13 @@ def is_intact(data: bytes, batch: RecordBatch) -> bool:
         return False
 
 
-def chunks_of(data: bytes, batch: RecordBatch, body: bytes | None = None) -> Iterator[list[Raw]]:
+def iter_record_chunks(
+    data: bytes, batch: RecordBatch, body: bytes | None = None
+) -> Iterator[list[RawRecord]]:
     """Yield the records of a batch in order, a few thousand at a time.
 
-    `body` is the result of `body_of`, if the caller already has it. Header names that are not UTF-8 contain
-    lone surrogates. Raises ProtocolError or NotSupported, also during iteration.
+    `body` is the result of `decompress_records`, if the caller already has it. Header names that are not UTF-8 contain
+    lone surrogates. Raises ProtocolError or NotSupportedError, also during iteration.
     """
     view: Any = memoryview(data)[batch.start : batch.end]
     compressed = _legacy_payload(data, batch) if batch.magic < 2 and batch.codec else None
@@ -137,36 +139,36 @@ def chunks_of(data: bytes, batch: RecordBatch, body: bytes | None = None) -> Ite
     if compressed is not None and not is_legacy_lz4:
         _check_decompressed_size(compressed, batch)
     if batch.magic > 1 and batch.codec:
-        view = _uncompressed_header(view) + (body_of(data, batch) if body is None else body)
+        view = _uncompressed_header(view) + (decompress_records(data, batch) if body is None else body)
     done = 0
     try:
         reader = LegacyRecordBatch(view, batch.magic) if batch.magic < 2 else DefaultRecordBatch(view)
         # The compiled reader starts over if it is advanced after its end; `chain` prevents that.
         records = _read_legacy_lz4(compressed) if compressed is not None and is_legacy_lz4 else chain(reader)
-        while chunk := list(islice(records, CHUNK)):
+        while chunk := list(islice(records, RECORDS_PER_CHUNK)):
             yield chunk
             done += len(chunk)
     except UnicodeDecodeError:
         # The compiled reader fails on header names that are not UTF-8, so the Python reader takes over.
-        yield from _chunked(islice(plain_records(bytes(view), batch), done, None))
+        yield from _chunked(islice(read_plain_records(bytes(view), batch), done, None))
     except _READER_ERRORS as error:
         raise ProtocolError(f"the batch at offset {batch.base_offset} cannot be read: {error}") from error
 
 
 def first_keys(data: bytes, batch: RecordBatch, body: bytes | None, count: int) -> list[bytes | None]:
-    """Return the keys of the first `count` records of a magic 2 batch. Raises ProtocolError or NotSupported."""
+    """Return the keys of the first `count` records of a magic 2 batch. Raises ProtocolError or NotSupportedError."""
     view: Any = memoryview(data)[batch.start : batch.end]
     if batch.codec:
-        view = _uncompressed_header(view) + (body_of(data, batch) if body is None else body)
+        view = _uncompressed_header(view) + (decompress_records(data, batch) if body is None else body)
     try:
         return [raw.key for raw in islice(DefaultRecordBatch(view), count)]
     except UnicodeDecodeError:
-        return [raw.key for raw in islice(plain_records(bytes(view), batch), count)]
+        return [raw.key for raw in islice(read_plain_records(bytes(view), batch), count)]
     except _READER_ERRORS as error:
         raise ProtocolError(f"the batch at offset {batch.base_offset} cannot be read: {error}") from error
 
 
-def has_keys_by_schema(data: bytes, batch: RecordBatch, body: bytes | None) -> bool:
+def has_schema_keys(data: bytes, batch: RecordBatch, body: bytes | None) -> bool:
     """Return whether the first key of a magic 2 batch is schema-encoded, judging by its prefix or a header.
 
     One producer writes the whole batch, so the other keys are encoded the same way. If the first record has no
@@ -211,7 +213,7 @@ def _max_first_record_size(first: int, second: int) -> int:
     return ((first & 0x7F | second << 7) >> 1) + 2 if second < 0x80 else _HEADER_SEARCH_BYTES
 
 
-def has_values_by_schema(data: bytes, batch: RecordBatch, body: bytes | None) -> bool:
+def has_schema_values(data: bytes, batch: RecordBatch, body: bytes | None) -> bool:
     """Return whether the first value of a magic 2 batch is schema-encoded, judging by its prefix or a header.
 
     Also return True if the first record has no value, because that says nothing about the others.
@@ -249,7 +251,7 @@ def _uncompressed_header(view: memoryview) -> bytes:
     return bytes(header)
 
 
-def _chunked(records: Iterator[Raw]) -> Iterator[list[Raw]]:
-    """Yield the records in lists of at most `CHUNK`."""
-    while chunk := list(islice(records, CHUNK)):
+def _chunked(records: Iterator[RawRecord]) -> Iterator[list[RawRecord]]:
+    """Yield the records in lists of at most `RECORDS_PER_CHUNK`."""
+    while chunk := list(islice(records, RECORDS_PER_CHUNK)):
         yield chunk

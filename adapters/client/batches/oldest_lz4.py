@@ -19,8 +19,8 @@ _MASK: Final = 0xFFFFFFFF
 _PRIMES: Final = (2654435761, 2246822519, 3266489917, 668265263, 374761393)
 
 
-def inflated(frame: memoryview) -> bytes:
-    """Correct the frame's header checksum and decompress it. Raises ProtocolError or `TooLarge`."""
+def decompress_legacy_lz4(frame: memoryview) -> bytes:
+    """Correct the frame's header checksum and decompress it. Raises ProtocolError or `BatchTooLargeError`."""
     data = bytearray(frame)
     if len(data) <= _FLAGS_AT:
         raise ProtocolError("an LZ4 frame is truncated")

@@ -16,7 +16,7 @@ _VARLONG_BYTES = 10
 
 
 class PlainRecord(NamedTuple):
-    """A record decoded in pure Python. It satisfies the `Raw` protocol."""
+    """A record decoded in pure Python. It satisfies the `RawRecord` protocol."""
 
     offset: int
     timestamp: int
@@ -26,7 +26,7 @@ class PlainRecord(NamedTuple):
     headers: list[tuple[str, bytes | None]]
 
 
-def plain_records(data: bytes, batch: RecordBatch) -> Iterator[PlainRecord]:
+def read_plain_records(data: bytes, batch: RecordBatch) -> Iterator[PlainRecord]:
     """Yield the records of an uncompressed batch. `data` includes the batch header.
 
     Raises ProtocolError, also during iteration.

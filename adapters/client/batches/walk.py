@@ -80,7 +80,7 @@ _new_tuple: Final = tuple.__new__
 """A constructor that takes half as long as NamedTuple's, which matters at thousands of batches per second."""
 
 
-def walk(data: bytes, start: int, end: int) -> list[RecordBatch]:
+def parse_batches(data: bytes, start: int, end: int) -> list[RecordBatch]:
     """Return the complete batches in `data[start:end]`. Raises ProtocolError.
 
     A truncated last batch is normal and is left out.

@@ -14,10 +14,10 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
-    ClusterMismatch,
-    ConnectFailed,
+    AllAddressesFailedError,
+    ClusterMismatchError,
+    ConnectError,
     ConnectStep,
-    NobodyReached,
     NoResponseError,
 )
 from ktui.aliases import method_aliases
@@ -46,7 +46,7 @@ class PreferredEndpoints:
     async def choose(self, lane: Lane, deadline: float, *, is_urgent: bool) -> Endpoint:
         """Return the lane's preferred endpoint, or else choose the first one to connect.
 
-        Raises ConnectFailed if the only address fails, or NobodyReached if several do.
+        Raises ConnectError if the only address fails, or AllAddressesFailedError if several do.
         """
         try:
             async with asyncio.timeout_at(deadline):
@@ -77,13 +77,13 @@ class PreferredEndpoints:
         """Connect to the candidates with staggered starts, and return the first endpoint that succeeds."""
         candidates = [endpoint for endpoint in self._candidates() if endpoint.address not in excluded]
         if not candidates:
-            raise ConnectFailed("the cluster", ConnectStep.NAME, "no broker address is known")
+            raise ConnectError("the cluster", ConnectStep.NAME, "no broker address is known")
         attempts = [
             partial(_connect, endpoint, lane, deadline, is_urgent=is_urgent) for endpoint in candidates
         ]
         try:
             return await first_success(
-                attempts, (ConnectFailed, NoResponseError), stagger_s=STAGGER_S, discard=lambda _: None
+                attempts, (ConnectError, NoResponseError), stagger_s=STAGGER_S, discard=lambda _: None
             )
         except ExceptionGroup as group:
             now = time.monotonic()
@@ -119,12 +119,12 @@ def _combine_errors(candidates: Sequence[Endpoint], errors: Sequence[Exception])
     if len(errors) == 1:
         return errors[0]
     for error in errors:
-        if isinstance(error, ClusterMismatch):
+        if isinstance(error, ClusterMismatchError):
             return error
     failures = [
         error
-        if isinstance(error, ConnectFailed)
-        else ConnectFailed(str(candidate.address), ConnectStep.PROTOCOL, "timed out")
+        if isinstance(error, ConnectError)
+        else ConnectError(str(candidate.address), ConnectStep.PROTOCOL, "timed out")
         for candidate, error in zip(candidates, errors, strict=True)
     ]
-    return NobodyReached(failures)
+    return AllAddressesFailedError(failures)

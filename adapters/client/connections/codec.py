@@ -16,10 +16,10 @@ from typing import Any, Final, NamedTuple, get_args
 
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.plain_messages import WireMessage
-from ktui.adapters.client.protocol.polled_messages import BY_KEY
+from ktui.adapters.client.protocol.polled_messages import MESSAGES_BY_API_KEY
 from ktui.adapters.client.protocol.primitive_types import decoding
 from ktui.adapters.client.protocol.response_check import check_lengths
-from ktui.adapters.common.errors import NotSupported, ProtocolError
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 
 Fields = Mapping[str, object]
 """A request's fields under kio's names. Array entries are nested mappings. Each version uses only its own fields."""
@@ -98,24 +98,24 @@ async def exchange(
     """Send a request at the highest version that both sides support within the bounds, and decode the response.
 
     The response has kio's fields for that version, so use `getattr` for fields that only newer versions have.
-    Raises ProtocolError or NotSupported.
+    Raises ProtocolError or NotSupportedError.
     """
-    version = await agreed_version(link, api, lowest=lowest, highest=highest)
-    codec = codec_of(api, version)
+    version = await negotiate_version(link, api, lowest=lowest, highest=highest)
+    codec = get_codec(api, version)
     body = codec.encode(values)
     return codec.decode(await link.request(api, version, body, is_flexible=codec.is_flexible))
 
 
-async def agreed_version(link: Link, api: ApiKey, *, lowest: int = 0, highest: int | None = None) -> int:
-    """Return the highest version that both the node and ktui support. Raises NotSupported if there is none."""
+async def negotiate_version(link: Link, api: ApiKey, *, lowest: int = 0, highest: int | None = None) -> int:
+    """Return the highest version that both the node and ktui support. Raises NotSupportedError if there is none."""
     offered = (await link.versions()).get(api)
     if offered is None:
-        raise NotSupported(f"the server does not support {api.title}")
+        raise NotSupportedError(f"the server does not support {api.title}")
     known = _known_versions(api)
     top = known[-1] if highest is None else highest
     common = [v for v in known if max(lowest, offered.lowest) <= v <= min(top, offered.highest)]
     if not common:
-        raise NotSupported(
+        raise NotSupportedError(
             f"{api.title}: the server supports versions {offered.lowest} to {offered.highest}, but ktui "
             f"requires {max(lowest, known[0])} to {top}"
         )
@@ -129,9 +129,9 @@ async def supports(link: Link, api: ApiKey, version: int = 0) -> bool:
 
 
 @lru_cache(maxsize=256)
-def codec_of(api: ApiKey, version: int) -> RequestCodec:
+def get_codec(api: ApiKey, version: int) -> RequestCodec:
     """Return the cached encoder and decoder for a known version of an API."""
-    plain = BY_KEY.get(api)
+    plain = MESSAGES_BY_API_KEY.get(api)
     return _kio_codec(api, version) if plain is None else _table_codec(api, plain, version)
 
 
@@ -187,7 +187,7 @@ def _allow_unknown_error_codes(response: type[Any]) -> None:
 @lru_cache(maxsize=64)
 def _known_versions(api: ApiKey) -> Sequence[int]:
     """Return the versions of an API that ktui can encode, in ascending order."""
-    if (plain := BY_KEY.get(api)) is not None:
+    if (plain := MESSAGES_BY_API_KEY.get(api)) is not None:
         return plain.versions
     from kio.schema.index import api_key_map, schema_name_map
 
@@ -239,6 +239,6 @@ def _find_entity_class(annotation: object) -> type[Any] | None:
 _NO_UUID: Final = 0
 
 
-def id_of(uuid: Any) -> bytes | None:
+def topic_id_bytes(uuid: Any) -> bytes | None:
     """Return the 16 bytes of a topic's UUID, or None if it is missing or zero, which also means missing."""
     return uuid.bytes if uuid is not None and uuid.int != _NO_UUID else None

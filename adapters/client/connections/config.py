@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Final
 from ktui.adapters.authentication.security import PLAINTEXT, Security, TlsSettings
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.web_address import WebAddress
-from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
-from ktui.adapters.routes.route import Route
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
+from ktui.adapters.routes.route import Tunnel
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
@@ -87,7 +87,7 @@ class ConnectionConfig:
     """Whether a cluster in production starts unlocked."""
     protected_topics: tuple[str, ...] = field(default=())
     """Patterns, with * and ?, for the topics that must not be changed."""
-    via: Route | None = None
+    via: Tunnel | None = None
     """The tunnel to addresses that cannot be reached directly."""
     typed_words: tuple[str, ...] = ()
     """Options that a copied command must repeat, without secrets: `--via`, and what overrides the profile."""
@@ -109,7 +109,7 @@ class ConnectionConfig:
     """Whether the workers come from an option rather than from the profile."""
     mask_rules: tuple[MaskRule, ...] = ()
     """The parts of records that must not be shown, copied or exported."""
-    limits: OwnLimits = NO_LIMITS
+    limits: ProblemLimits = NO_LIMITS
     """The user's thresholds for what does not count as a problem on this cluster."""
     metrics_urls: Mapping[int, str] = field(default_factory=dict, hash=False, repr=False)
     """The metrics URL of each broker by ID: Prometheus text (`http…/metrics`) or Jolokia (`http…/jolokia`)."""

@@ -16,29 +16,39 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.authentication.certificate_times import Lifetime, lifetime_of_identity
-from ktui.adapters.authentication.cluster_logins import ClusterLogins
-from ktui.adapters.authentication.login_readings import LoginReadings
-from ktui.adapters.authentication.login_rereading import LoginRereading
-from ktui.adapters.authentication.oauth import TokenRefused
+from ktui.adapters.authentication.certificate_times import CertificateValidity, client_certificate_validity
+from ktui.adapters.authentication.cluster_logins import ClusterLoginLimiter
+from ktui.adapters.authentication.login_readings import LoginEncodingResolver
+from ktui.adapters.authentication.login_rereading import CredentialReloader
+from ktui.adapters.authentication.oauth import TokenRejectedError
 from ktui.adapters.authentication.security import Security
-from ktui.adapters.authentication.tls import context_of
-from ktui.adapters.authentication.token_source import tokens_of
+from ktui.adapters.authentication.tls import create_ssl_context
+from ktui.adapters.authentication.token_source import create_token_source
 from ktui.adapters.client.connections import response_times as timing
 from ktui.adapters.client.connections.dial import DialProgress
 from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.client.connections.openings import Opening, Openings
+from ktui.adapters.client.connections.openings import SocketAttempt, SocketOpener
 from ktui.adapters.client.connections.race import first_success
-from ktui.adapters.client.connections.reasons import REFUSED_LOGIN, StrayBytes, login_reason, reason_of
+from ktui.adapters.client.connections.reasons import (
+    SASL_AUTHENTICATION_FAILED,
+    UnexpectedBytesError,
+    describe_connect_error,
+    describe_sasl_error,
+)
 from ktui.adapters.client.connections.request_frames import RawRequest
-from ktui.adapters.client.connections.transport import FOREIGN, LARGEST_RESPONSE, Transport, root_of
+from ktui.adapters.client.connections.transport import (
+    MAX_RESPONSE_BYTES,
+    TRANSPORT_ERRORS,
+    Transport,
+    unwrap_error,
+)
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
+    AuthenticationError,
     ConfigError,
-    ConnectFailed,
-    ConnectionBroke,
+    ConnectError,
+    ConnectionLostError,
     ConnectStep,
-    LoginRefused,
     ProtocolError,
 )
 from ktui.adapters.common.login_tries import Clock
@@ -47,7 +57,7 @@ from ktui.aliases import method_aliases
 if TYPE_CHECKING:
     from ktui.adapters.client.connections.lean_aiokafka import AIOKafkaConnection
 
-__all__ = ["LARGEST_RESPONSE", "Connection", "ConnectionOpener"]
+__all__ = ["MAX_RESPONSE_BYTES", "Connection", "ConnectionOpener"]
 
 _CLOSED_ERRORS: Final = (EOFError, ConnectionResetError, BrokenPipeError, ssl.SSLEOFError)
 _STAGGER_S: Final = 1.0
@@ -67,33 +77,33 @@ class ConnectionOpener:
         *,
         client_id: str = "ktui",
         clock: Clock = time.monotonic,
-        logins: ClusterLogins | None = None,
+        logins: ClusterLoginLimiter | None = None,
     ) -> None:
         """`clock` times the wait after rejected credentials.
 
         `logins` shares authentication state with other listeners of the cluster that use the same account.
         """
         self.client_id = client_id
-        self.openings = Openings(security)
-        self.logins = logins or ClusterLogins(clock)
-        self._controller_logins = ClusterLogins(clock)
+        self.openings = SocketOpener(security)
+        self.logins = logins or ClusterLoginLimiter(clock)
+        self._controller_logins = ClusterLoginLimiter(clock)
         """The authentication state for controllers. Many have their own users, so a rejection says nothing
         about the brokers.
         """
-        self._rereading = LoginRereading(clock)
+        self._rereading = CredentialReloader(clock)
         self._apply_security(security)
         self.responded: set[Address] = set()
         """The addresses that have responded to more than ApiVersions, which proves the settings right for them."""
-        self.certificates: dict[Address, Lifetime] = {}
+        self.certificates: dict[Address, CertificateValidity] = {}
         """The validity period of the certificate that each node presented on its last connection."""
 
     def _apply_security(self, security: Security) -> None:
         """Adopt these security settings, and rebuild the TLS context and token source from them."""
-        self.tls = context_of(security.tls) if security.protocol.has_tls else None
+        self.tls = create_ssl_context(security.tls) if security.protocol.has_tls else None
         self.security = security
-        self.tokens = tokens_of(security)
-        self.own_certificate = lifetime_of_identity(security.tls)
-        self._readings = LoginReadings(self)
+        self.tokens = create_token_source(security)
+        self.own_certificate = client_certificate_validity(security.tls)
+        self._readings = LoginEncodingResolver(self)
 
     def renew_certificate(self) -> None:
         """Reload the client certificate from its file if it is about to expire or is not valid yet."""
@@ -105,9 +115,9 @@ class ConnectionOpener:
         with suppress(ConfigError):  # the file may be half written
             renewed = current.reread()
             if renewed.identity != current.identity:
-                self.tls = context_of(renewed)
+                self.tls = create_ssl_context(renewed)
                 self.security = replace(self.security, tls=renewed)
-                self.own_certificate = lifetime_of_identity(renewed)
+                self.own_certificate = client_certificate_validity(renewed)
 
     def wish(self) -> None:
         """Call `retry_now`; this is its released name."""
@@ -131,12 +141,12 @@ class ConnectionOpener:
         return max(self.logins.wait_s, controller_wait_s, 0.0 if via is None else via.login_wait_s)
 
     def allow_other_encoding(self) -> None:
-        """Allow an immediate retry, so that `LoginReadings` can try the credentials in another encoding."""
+        """Allow an immediate retry, so that `LoginEncodingResolver` can try the credentials in another encoding."""
         self.logins.retry_now()
         self._controller_logins.retry_now()
 
     async def open(self, address: Address, *, timeout_s: float, is_broker: bool = True) -> Connection:
-        """Connect, negotiate TLS and API versions, and authenticate. Raises ConnectFailed with the failed step."""
+        """Connect, negotiate TLS and API versions, and authenticate. Raises ConnectError with the failed step."""
         logins = self.logins if is_broker else self._controller_logins
         if logins.is_in_doubt or self.logins.is_in_doubt:
             await self._reload_credentials(address, timeout_s)
@@ -146,22 +156,22 @@ class ConnectionOpener:
         return await self._readings.authenticate(partial(self._open, address, logins, timeout_s=timeout_s))
 
     async def _reload_credentials(self, address: Address, timeout_s: float) -> None:
-        """Reload the credentials from their file after a rejection. Raises ConnectFailed on timeout."""
+        """Reload the credentials from their file after a rejection. Raises ConnectError on timeout."""
         before = self.security
         try:
             async with asyncio.timeout(timeout_s):
                 renewed = await self._rereading.reload(before)
         except TimeoutError:
             reason = "authentication failed, and the credentials are still being reloaded"
-            raise ConnectFailed(str(address), ConnectStep.SASL, reason) from None
+            raise ConnectError(str(address), ConnectStep.SASL, reason) from None
         if renewed is not None and self.security is before:
             with suppress(ConfigError):
                 self._apply_security(renewed)
                 self.logins.reset()
                 self._controller_logins.reset()
 
-    async def _open(self, address: Address, logins: ClusterLogins, *, timeout_s: float) -> Connection:
-        """Make one attempt to connect and authenticate with the current credentials. Raises ConnectFailed."""
+    async def _open(self, address: Address, logins: ClusterLoginLimiter, *, timeout_s: float) -> Connection:
+        """Make one attempt to connect and authenticate with the current credentials. Raises ConnectError."""
         self.renew_certificate()
         progress = DialProgress()
         transport: Transport | None = None
@@ -180,23 +190,25 @@ class ConnectionOpener:
                     reason = (
                         f"cannot get a token from {self.tokens.where}: no response within {timeout_s:.3g} s"
                     )
-                    raise ConnectFailed(str(address), ConnectStep.SASL, reason) from None
+                    raise ConnectError(str(address), ConnectStep.SASL, reason) from None
                 raise self.openings.timeout_error(address, progress.step, timeout_s) from None
-            if isinstance(error, FOREIGN):
+            if isinstance(error, TRANSPORT_ERRORS):
                 raise self._connect_error(address, error, progress.step, transport) from None
             raise
         if transport.certificate is not None:
             self.certificates[address] = transport.certificate
         return Connection(address, transport)
 
-    async def _authenticate(self, address: Address, transport: Transport, logins: ClusterLogins) -> None:
+    async def _authenticate(
+        self, address: Address, transport: Transport, logins: ClusterLoginLimiter
+    ) -> None:
         """Perform SASL authentication, and record the outcome in `logins`."""
 
         async def log_in() -> None:
-            """Authenticate the transport, converting low-level errors to ConnectFailed."""
+            """Authenticate the transport, converting low-level errors to ConnectError."""
             try:
                 await transport.authenticate()
-            except FOREIGN as error:
+            except TRANSPORT_ERRORS as error:
                 raise self._connect_error(address, error, ConnectStep.SASL, transport) from None
 
         def may_be_wrong() -> bool:
@@ -214,7 +226,7 @@ class ConnectionOpener:
         connection.
         """
 
-        async def greet(opening: Opening) -> Transport:
+        async def greet(opening: SocketAttempt) -> Transport:
             """Open a socket, and return a transport that has completed its handshake."""
             try:
                 sock = await opening(progress)
@@ -232,27 +244,31 @@ class ConnectionOpener:
             partial(greet, opening) for opening in await self.openings.attempts_for(address, timeout_s)
         ]
         try:
-            return await first_success(attempts, FOREIGN, stagger_s=_STAGGER_S, discard=Transport.abort)
+            return await first_success(
+                attempts, TRANSPORT_ERRORS, stagger_s=_STAGGER_S, discard=Transport.abort
+            )
         except ExceptionGroup as group:
             error = group.exceptions[0]
             raise error from error.__cause__
 
     def _connect_error(
         self, address: Address, error: Exception, step: ConnectStep, transport: Transport | None
-    ) -> ConnectFailed:
-        """Convert a low-level exception to a ConnectFailed that names the step and the reason."""
-        cause = root_of(error)
+    ) -> ConnectError:
+        """Convert a low-level exception to a ConnectError that names the step and the reason."""
+        cause = unwrap_error(error)
         if step is ConnectStep.SASL and not isinstance(cause, ssl.SSLError):
             if self.tokens is not None:
                 self.tokens.invalidate()
             offered = transport.offered_mechanisms if transport is not None else ()
-            reason = login_reason(cause, self.security, offered)
+            reason = describe_sasl_error(cause, self.security, offered)
             if reason is not None:
-                is_refused = getattr(cause, "errno", None) == REFUSED_LOGIN or isinstance(cause, TokenRefused)
-                return (LoginRefused if is_refused else ConnectFailed)(str(address), step, reason)
+                is_refused = getattr(cause, "errno", None) == SASL_AUTHENTICATION_FAILED or isinstance(
+                    cause, TokenRejectedError
+                )
+                return (AuthenticationError if is_refused else ConnectError)(str(address), step, reason)
         if address in self.responded and isinstance(cause, _CLOSED_ERRORS):
-            return ConnectFailed(str(address), step, "the connection was closed")
-        return ConnectFailed(str(address), *reason_of(cause, step, self.security))
+            return ConnectError(str(address), step, "the connection was closed")
+        return ConnectError(str(address), *describe_connect_error(cause, step, self.security))
 
 
 @method_aliases(closed="wait_closed")
@@ -269,11 +285,11 @@ class Connection:
         """False for a controller whose cluster id could not be verified."""
 
     def require_changes(self) -> None:
-        """Close the connection and raise ConnectFailed if no change may be sent over it."""
+        """Close the connection and raise ConnectError if no change may be sent over it."""
         if not self.accepts_changes:
             self.abort()
             reason = "this controller's cluster ID cannot be verified, so ktui does not send changes to it"
-            raise ConnectFailed(str(self.address), ConnectStep.PROTOCOL, reason)
+            raise ConnectError(str(self.address), ConnectStep.PROTOCOL, reason)
 
     @property
     def is_open(self) -> bool:
@@ -283,19 +299,19 @@ class Connection:
         """Send a request and wait for the response without a timeout.
 
         A caller that gives up must `abort` the connection, or the response would precede that of the next
-        request. Raises ConnectionBroke, or ProtocolError for unexpected bytes.
+        request. Raises ConnectionLostError, or ProtocolError for unexpected bytes.
         """
         sent_at = time.monotonic()
         try:
             response: bytes = await self._transport.send(request)
-        except FOREIGN as error:
-            cause = root_of(error)
-            if isinstance(cause, StrayBytes | ProtocolError):
+        except TRANSPORT_ERRORS as error:
+            cause = unwrap_error(error)
+            if isinstance(cause, UnexpectedBytesError | ProtocolError):
                 raise ProtocolError(f"{self.address}: {cause}") from None
             if not isinstance(cause, OSError | EOFError):
                 raise ProtocolError(f"{self.address}: malformed response") from None
-            raise ConnectionBroke(f"{self.address}: {self._transport.closing_reason(cause)}") from None
-        timing.note(sent_at, self._transport.came_at)
+            raise ConnectionLostError(f"{self.address}: {self._transport.closing_reason(cause)}") from None
+        timing.record_timing(sent_at, self._transport.came_at)
         return response
 
     @property

@@ -10,9 +10,9 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.client.connections.race import first_success
-from ktui.adapters.client.connections.resolve import Found, SockAddr
+from ktui.adapters.client.connections.resolve import ResolvedAddresses, SockAddr
 from ktui.adapters.common.errors import ConnectStep
-from ktui.adapters.routes.sockets import keep_alive
+from ktui.adapters.routes.sockets import enable_keepalive
 
 _STAGGER_S: Final = 0.25
 """The delay between connection attempts (RFC 8305, section 5)."""
@@ -27,7 +27,7 @@ class DialProgress:
     step: ConnectStep = ConnectStep.NAME
 
 
-async def dial(found: Found, progress: DialProgress) -> socket.socket:
+async def dial(found: ResolvedAddresses, progress: DialProgress) -> socket.socket:
     """Return a non-blocking socket connected to the first address that accepts. Raises OSError, and has no timeout."""
     progress.step = ConnectStep.CONNECT
     attempts = [partial(_connect, family, sockaddr) for family, sockaddr in found]
@@ -42,7 +42,7 @@ async def _connect(family: socket.AddressFamily, sockaddr: SockAddr) -> socket.s
     sock = socket.socket(family, socket.SOCK_STREAM)
     try:
         sock.setblocking(False)
-        keep_alive(sock)
+        enable_keepalive(sock)
         await asyncio.get_running_loop().sock_connect(sock, sockaddr)
     except BaseException:
         sock.close()

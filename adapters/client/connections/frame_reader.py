@@ -15,7 +15,7 @@ from contextlib import suppress
 from time import monotonic
 from typing import Any, Final
 
-from ktui.adapters.client.connections.reasons import StrayBytes
+from ktui.adapters.client.connections.reasons import UnexpectedBytesError
 from ktui.aliases import method_aliases
 
 _LENGTH_BYTES: Final = 4
@@ -58,13 +58,13 @@ class ResponseFrame:
         """Consume the frame, and return a copy of its content after the first `skipped` bytes."""
         memory = self.take_buffer(skipped)
         data = bytes(memory)
-        give_back(memory)
+        recycle_buffer(memory)
         return data
 
     def take_buffer(self, skipped: int) -> bytearray:
         """Consume the frame, and return its content after the first `skipped` bytes without copying.
 
-        Pass the buffer to `give_back` once it is no longer used.
+        Pass the buffer to `recycle_buffer` once it is no longer used.
         """
         data, self._data = self._data, bytearray()
         del data[: _LENGTH_BYTES + skipped]  # Python only advances the start; no bytes are moved.
@@ -102,11 +102,11 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
         self._came_at = 0.0
         """The time at which the first of those bytes arrived."""
         self._has_stray_bytes = False
-        self._low_water: WakeMark | None = None
+        self._low_water: ReceiveLowWaterMark | None = None
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         super().connection_made(transport)
-        self._low_water = WakeMark(transport)
+        self._low_water = ReceiveLowWaterMark(transport)
 
     def get_buffer(self, sizehint: int) -> memoryview:
         """Return the free part of the receive buffer, growing it first if the current frame needs more."""
@@ -157,7 +157,7 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
             self._needed = needed if self._received else _DEFAULT_BUFFER_BYTES
 
 
-def give_back(memory: bytes | bytearray) -> None:
+def recycle_buffer(memory: bytes | bytearray) -> None:
     """Keep the buffer of a large response, so that a later response can be received into it."""
     if isinstance(memory, bytearray) and _DEFAULT_BUFFER_BYTES < len(memory) < _MAX_RECYCLED_BYTES:
         _recycled_buffers.append(memory)
@@ -188,7 +188,7 @@ def _capacity(buffer: bytearray) -> int:
     return sys.getsizeof(buffer) - _SLACK_BYTES
 
 
-async def end_of(reader: asyncio.StreamReader) -> Exception:
+async def wait_for_stream_end(reader: asyncio.StreamReader) -> Exception:
     """Wait until the connection ends or unsolicited bytes arrive, and return an exception that says which."""
     strays = b""
     try:
@@ -200,10 +200,10 @@ async def end_of(reader: asyncio.StreamReader) -> Exception:
     except (OSError, TimeoutError) as error:
         if not strays:
             return error
-    return StrayBytes(strays)
+    return UnexpectedBytesError(strays)
 
 
-class WakeMark:
+class ReceiveLowWaterMark:
     """A socket's SO_RCVLOWAT setting, so that a large response wakes the process once instead of hundreds of times.
 
     It does nothing where the system does not support it.

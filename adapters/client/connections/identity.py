@@ -13,10 +13,10 @@ from weakref import WeakKeyDictionary
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.link import Link, VersionRange
-from ktui.adapters.client.connections.reasons import first_request_failed
+from ktui.adapters.client.connections.reasons import first_request_error
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ClusterMismatch
+from ktui.adapters.common.errors import AdapterError, ClusterMismatchError
 
 ReadClusterId = Callable[[Link], Awaitable[str | None]]
 
@@ -32,7 +32,7 @@ class ClusterIdentity:
         self.is_expected = expected is not None
         """Whether the user named the id."""
         self.cluster_id = expected
-        self.mismatches: dict[Address, ClusterMismatch] = {}
+        self.mismatches: dict[Address, ClusterMismatchError] = {}
         """The addresses that led to another cluster. They stay here until `BrokerPool.recheck` removes them."""
         self.verified: set[Address] = set()
         """The addresses that have led to this cluster at least once."""
@@ -58,14 +58,14 @@ class ClusterIdentity:
         successor.pin(cluster_id)
         return successor
 
-    def mismatch(self, address: Address, found: str | None) -> ClusterMismatch | None:
+    def mismatch(self, address: Address, found: str | None) -> ClusterMismatchError | None:
         """Return the error for an address that reported this id, or None unless the ids are known to differ."""
         if found is None or self.cluster_id is None or found == self.cluster_id:
             return None
-        return ClusterMismatch(str(address), found, self.cluster_id, is_expected=self.is_expected)
+        return ClusterMismatchError(str(address), found, self.cluster_id, is_expected=self.is_expected)
 
     async def verify(self, connection: Connection, deadline: float) -> None:
-        """Request the cluster id over a new connection. Raises ClusterMismatch, or ConnectFailed without a response."""
+        """Request the cluster id over a new connection. Raises ClusterMismatchError, or ConnectError without a response."""
         address, is_broker = connection.address, ApiKey.METADATA in connection.versions
         found = await self._request_cluster_id(connection, deadline)
         if found is None:
@@ -84,7 +84,7 @@ class ClusterIdentity:
             raise mismatch
 
     async def _request_cluster_id(self, connection: Connection, deadline: float) -> str | None:
-        """Return the cluster ID that the node reports, if any. Raises ConnectFailed if the request fails."""
+        """Return the cluster ID that the node reports, if any. Raises ConnectError if the request fails."""
         left_s = deadline - asyncio.get_running_loop().time()
         try:
             async with asyncio.timeout_at(deadline):
@@ -93,8 +93,8 @@ class ClusterIdentity:
             reason = f"no response within {max(left_s, 0):.3g} s"
         except AdapterError as error:
             reason = str(error)
-        # Never ConnectionBroke: callers take that to mean that their own request was sent.
-        raise first_request_failed(str(connection.address), reason)
+        # Never ConnectionLostError: callers take that to mean that their own request was sent.
+        raise first_request_error(str(connection.address), reason)
 
 
 class _DirectLink:

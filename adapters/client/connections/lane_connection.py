@@ -19,12 +19,12 @@ from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
-    ConnectFailed,
-    ConnectionBroke,
+    ConnectError,
+    ConnectionLostError,
     NoResponseError,
-    NotSupported,
+    NotSupportedError,
     ProtocolError,
-    RequestWithheld,
+    RequestWithheldError,
 )
 from ktui.frozen import frozen
 
@@ -56,7 +56,7 @@ class LaneTraffic:
 
 
 @frozen
-class Call:
+class LaneRequest:
     """An encoded request with its deadline and delivery options."""
 
     api_key: int
@@ -106,7 +106,7 @@ class LaneConnection:
         return connection is not None and connection.is_open and not _needs_renewal(connection)
 
     async def connect(self, deadline: float, *, is_urgent: bool = False) -> Mapping[int, VersionRange]:
-        """Return a live connection's API versions. Raises ConnectFailed, or NoResponseError if the lane is busy."""
+        """Return a live connection's API versions. Raises ConnectError, or NoResponseError if the lane is busy."""
         if self.is_connected and not self._has_abandoned_request and self._connection is not None:
             return self._connection.versions
         if not self._lock.locked() and not self.is_connected:
@@ -119,7 +119,7 @@ class LaneConnection:
         """Whether the node is still working on a bulk request. Only meaningful while no caller awaits a response."""
         return self._bulk_request is not None and not self._bulk_request.done()
 
-    async def request(self, call: Call) -> bytes:
+    async def request(self, call: LaneRequest) -> bytes:
         """Send a request and return the response body.
 
         A read is retried once if a previously open connection turns out to be closed.
@@ -128,7 +128,7 @@ class LaneConnection:
             was_open = self.is_connected
             try:
                 return await self._exchange(call)
-            except ConnectionBroke:
+            except ConnectionLostError:
                 is_late = asyncio.get_running_loop().time() >= call.deadline
                 if is_late or not was_open or self._lane.carries_changes:
                     raise
@@ -163,7 +163,7 @@ class LaneConnection:
         finally:
             self._lock.release()
 
-    async def _exchange(self, call: Call) -> bytes:
+    async def _exchange(self, call: LaneRequest) -> bytes:
         """Connect if necessary, send the request once, and return the response body. The caller holds the lock."""
         connection = await self._ensure_connected(call.deadline, is_urgent=call.is_urgent)
         _check_version(connection, call)
@@ -185,7 +185,7 @@ class LaneConnection:
             has_response = True
         except TimeoutError:
             waited = asyncio.get_running_loop().time() - started
-            raise ConnectionBroke(f"{self._address}: no response within {waited:.3g} s") from None
+            raise ConnectionLostError(f"{self._address}: no response within {waited:.3g} s") from None
         finally:
             self._last_used = asyncio.get_running_loop().time()
             if not has_response and not self._has_abandoned_request:
@@ -197,17 +197,17 @@ class LaneConnection:
         self._traffic.bytes_received += len(response) + _RESPONSE_FRAME_BYTES
         return response
 
-    async def _admit(self, connection: Connection, request: RawRequest, call: Call) -> Permit | None:
+    async def _admit(self, connection: Connection, request: RawRequest, call: LaneRequest) -> Permit | None:
         """Return the guard's permit for a request that can block a request handler, and None for any other."""
         try:
             return await self._guard.admit(
                 connection, request, call.deadline, has_alternatives=call.has_alternatives
             )
-        except RequestWithheld:
+        except RequestWithheldError:
             raise
         except BaseException as error:
             self.close()
-            if self._lane.carries_changes and isinstance(error, ConnectionBroke | ProtocolError):
+            if self._lane.carries_changes and isinstance(error, ConnectionLostError | ProtocolError):
                 raise NoResponseError(str(error)) from None  # the change itself was not sent
             raise
 
@@ -250,7 +250,7 @@ class LaneConnection:
             raise NoResponseError(f"{self._address}: timed out before a connection could be opened")
         try:
             connection = await self._open(self._address, remaining_s)
-        except ConnectFailed as error:
+        except ConnectError as error:
             if remaining_s >= _MIN_ATTEMPT_S:
                 self._back_off.record_failure(error)
             log.info("%s", error)
@@ -294,13 +294,13 @@ def _needs_renewal(connection: Connection) -> bool:
     return connection.renew_at is not None and asyncio.get_running_loop().time() > connection.renew_at
 
 
-def _check_version(connection: Connection, call: Call) -> None:
-    """Raise NotSupported unless the node supports the request's API and version."""
+def _check_version(connection: Connection, call: LaneRequest) -> None:
+    """Raise NotSupportedError unless the node supports the request's API and version."""
     offered = connection.versions.get(call.api_key)
     if offered is None:
-        raise NotSupported(f"{connection.address}: the server does not support API key {call.api_key}")
+        raise NotSupportedError(f"{connection.address}: the server does not support API key {call.api_key}")
     if not offered.lowest <= call.version <= offered.highest:
-        raise NotSupported(
+        raise NotSupportedError(
             f"{connection.address}: the server supports versions {offered.lowest} to {offered.highest} of API "
             f"key {call.api_key}, not {call.version}"
         )

@@ -16,10 +16,10 @@ class VersionRange(NamedTuple):
 class Link(Protocol):
     """A request channel to one node on one lane. It connects on first use and reconnects after a failure.
 
-    Both methods raise `ConnectFailed` (not connected, or not a Kafka node), `NoResponseError` (nothing was
-    sent), `ConnectionBroke` (sent, but the response timed out or the connection broke), `NotSupported` (the
+    Both methods raise `ConnectError` (not connected, or not a Kafka node), `NoResponseError` (nothing was
+    sent), `ConnectionLostError` (sent, but the response timed out or the connection broke), `NotSupportedError` (the
     node does not support the request in any version) and `ProtocolError` (malformed bytes). `request` also
-    raises `RequestWithheld` (nothing was sent, to protect a broker while ZooKeeper is down).
+    raises `RequestWithheldError` (nothing was sent, to protect a broker while ZooKeeper is down).
     """
 
     async def versions(self) -> Mapping[int, VersionRange]:

@@ -13,19 +13,19 @@ from ktui.adapters.client.connections.dial import DialProgress, dial
 from ktui.adapters.client.connections.resolve import Resolver
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep, WayFailed
-from ktui.adapters.routes.route import HopFailed, Route
+from ktui.adapters.common.errors import ConnectError, ConnectStep, TunnelConnectError
+from ktui.adapters.routes.route import Tunnel, TunnelError
 from ktui.aliases import method_aliases
 
 _TUNNEL_TIMEOUT_SHARE: Final = 0.9
 """The tunnel's share of the connect timeout, so that a silent tunnel is reported before the time is up."""
 
-Opening = Callable[[DialProgress], Awaitable[socket.socket]]
-"""A function that returns a connected socket. Raises OSError or `WayFailed`."""
+SocketAttempt = Callable[[DialProgress], Awaitable[socket.socket]]
+"""A function that returns a connected socket. Raises OSError or `TunnelConnectError`."""
 
 
 @method_aliases(explained="explain_error", silence="timeout_error", to="attempts_for")
-class Openings:
+class SocketOpener:
     """A factory for sockets to one cluster, which applies its tunnel and address overrides."""
 
     def __init__(self, security: Security) -> None:
@@ -33,44 +33,46 @@ class Openings:
         self._places = security.places
         self._resolver = Resolver()
 
-    async def attempts_for(self, address: Address, timeout_s: float) -> list[Opening]:
+    async def attempts_for(self, address: Address, timeout_s: float) -> list[SocketAttempt]:
         """Return one or more alternative attempts to connect to the address.
 
         Raises OSError or UnicodeError if the host name is resolved locally and is unknown.
         """
-        destination = place_of(address, self._places)
+        destination = apply_address_overrides(address, self._places)
         if self._via is not None:
             return [partial(_open_through_tunnel, self._via, destination, timeout_s)]
         resolved = await self._resolver.resolve(destination)
         return [partial(dial, resolved[first:] + resolved[:first]) for first in range(len(resolved))]
 
-    def timeout_error(self, address: Address, step: ConnectStep, timeout_s: float) -> ConnectFailed:
+    def timeout_error(self, address: Address, step: ConnectStep, timeout_s: float) -> ConnectError:
         """Return the error for a connection attempt that timed out at this step."""
         reason = f"no response within {timeout_s:.3g} s"
         if step is ConnectStep.NAME:
-            return ConnectFailed(str(address), step, f"does not resolve ({reason} from the DNS server)")
+            return ConnectError(str(address), step, f"does not resolve ({reason} from the DNS server)")
         if step is ConnectStep.CONNECT and self._via is not None:
-            return WayFailed(str(address), f"no response through {self._via.label} within {timeout_s:.3g} s")
-        return ConnectFailed(str(address), step, reason)
+            return TunnelConnectError(
+                str(address), f"no response through {self._via.label} within {timeout_s:.3g} s"
+            )
+        return ConnectError(str(address), step, reason)
 
     async def explain_error(self, address: Address, error: Exception) -> Exception:
-        """Return the error that ended a connection, or `HopFailed` if the tunnel knows more about the cause."""
+        """Return the error that ended a connection, or `TunnelError` if the tunnel knows more about the cause."""
         if self._via is None:
             return error
-        explain = partial(self._via.explain_error, place_of(address, self._places), error)
+        explain = partial(self._via.explain_error, apply_address_overrides(address, self._places), error)
         return await daemon_thread.start(explain, f"diagnose disconnect from {address}")
 
 
-def place_of(address: Address, places: Mapping[str, tuple[str, int | None]]) -> Address:
+def apply_address_overrides(address: Address, places: Mapping[str, tuple[str, int | None]]) -> Address:
     """Return the address to connect to. An override for host and port takes precedence over one for the host."""
     host, port = places.get(str(address)) or places.get(address.host) or (address.host, None)
     return Address(host, port or address.port)
 
 
 async def _open_through_tunnel(
-    via: Route, address: Address, timeout_s: float, progress: DialProgress
+    via: Tunnel, address: Address, timeout_s: float, progress: DialProgress
 ) -> socket.socket:
-    """Open a socket through the tunnel in a background thread. Raises `WayFailed` if a hop fails."""
+    """Open a socket through the tunnel in a background thread. Raises `TunnelConnectError` if a hop fails."""
     progress.step = ConnectStep.CONNECT
     opening = daemon_thread.start(
         partial(via.open, address, timeout_s * _TUNNEL_TIMEOUT_SHARE), f"reach {address}"
@@ -80,8 +82,8 @@ async def _open_through_tunnel(
     except asyncio.CancelledError:
         opening.add_done_callback(_close_late_socket)
         raise
-    if isinstance(outcome, HopFailed):
-        raise WayFailed(str(address), str(outcome))
+    if isinstance(outcome, TunnelError):
+        raise TunnelConnectError(str(address), str(outcome))
     if isinstance(outcome, Exception):
         raise outcome
     return outcome

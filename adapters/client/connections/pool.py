@@ -10,25 +10,25 @@ from types import MappingProxyType
 from typing import Final, TypeVar
 from weakref import WeakSet
 
-from ktui.adapters.authentication.certificate_times import Lifetime
+from ktui.adapters.authentication.certificate_times import CertificateValidity
 from ktui.adapters.authentication.security import PLAINTEXT, Security
 from ktui.adapters.client.connections.any_broker import PreferredEndpoints
-from ktui.adapters.client.connections.blocking.guard import BlockingGuard, WithheldFromBroker
+from ktui.adapters.client.connections.blocking.guard import BlockingGuard, WithheldFromBrokerError
 from ktui.adapters.client.connections.connection import Connection, ConnectionOpener
 from ktui.adapters.client.connections.endpoint import Endpoint
 from ktui.adapters.client.connections.identity import ClusterIdentity
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.connections.lane_connection import Call, LaneTraffic
+from ktui.adapters.client.connections.lane_connection import LaneRequest, LaneTraffic
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
-    AdvertisedNameFailed,
-    ClusterMismatch,
-    ConnectFailed,
+    AdvertisedAddressError,
+    ClusterMismatchError,
+    ConnectError,
     ConnectStep,
     NoResponseError,
-    NotSupported,
+    NotSupportedError,
 )
 
 T = TypeVar("T")
@@ -88,13 +88,13 @@ class BrokerPool:
         return AnyLink(self, lane, timeout_s=timeout_s, is_urgent=is_urgent)
 
     async def open(self, broker: int, *, timeout_s: float) -> Connection:
-        """Open a dedicated connection to a known broker, outside the lanes. Raises ConnectFailed."""
+        """Open a dedicated connection to a known broker, outside the lanes. Raises ConnectError."""
         address = self.address_of(broker)
         if address is None:
-            raise ConnectFailed(f"broker {broker}", ConnectStep.NAME, "its address is unknown")
+            raise ConnectError(f"broker {broker}", ConnectStep.NAME, "its address is unknown")
         try:
             connection = await self._open(address, timeout_s)
-        except ConnectFailed as failure:
+        except ConnectError as failure:
             raise self.explain(failure, broker) from None
         connection.require_changes()
         return connection
@@ -123,7 +123,7 @@ class BrokerPool:
         addresses.update(filter(None, map(self.address_of, with_brokers)))
         await asyncio.gather(*map(connect, addresses - self._tried))
 
-    def mismatches(self, brokers: Iterable[int]) -> Mapping[Address, ClusterMismatch]:
+    def mismatches(self, brokers: Iterable[int]) -> Mapping[Address, ClusterMismatchError]:
         """Return the bootstrap addresses, and the addresses of these brokers, that led to another cluster."""
         if self.identity is None or not (found := self.identity.mismatches):
             return {}
@@ -138,7 +138,7 @@ class BrokerPool:
         identity = self.identity
         try:
             (await self._open(address, timeout_s)).abort()
-        except ClusterMismatch:
+        except ClusterMismatchError:
             return
         except AdapterError:
             pass  # Whatever listened there is gone. If it comes back, the next connection detects it.
@@ -168,7 +168,7 @@ class BrokerPool:
         return self._connector.security
 
     @property
-    def own_certificate(self) -> Lifetime | None:
+    def own_certificate(self) -> CertificateValidity | None:
         """The validity period of the client certificate, if there is one."""
         return self._connector.own_certificate
 
@@ -176,7 +176,7 @@ class BrokerPool:
         """Reload the client's certificate from its file if it is about to expire."""
         self._connector.renew_certificate()
 
-    def certificates(self) -> Mapping[Address, Lifetime]:
+    def certificates(self) -> Mapping[Address, CertificateValidity]:
         """Return the validity period of the certificate that each node presented on its last connection."""
         return MappingProxyType(self._connector.certificates)
 
@@ -260,10 +260,14 @@ class BrokerPool:
             )
         return self._endpoints[address]
 
-    def explain(self, failure: ConnectFailed, node: int | Address) -> ConnectFailed:
+    def explain(self, failure: ConnectError, node: int | Address) -> ConnectError:
         """Return a more specific error if the broker's advertised address is at fault, and otherwise `failure`."""
         address = self.address_of(node)
-        if isinstance(failure, ClusterMismatch) and isinstance(node, int) and address not in self._bootstrap:
+        if (
+            isinstance(failure, ClusterMismatchError)
+            and isinstance(node, int)
+            and address not in self._bootstrap
+        ):
             return failure.advertised_by(node)
         if (
             isinstance(node, Address)
@@ -274,7 +278,7 @@ class BrokerPool:
         reached = [endpoint for endpoint in self._endpoints_for(self._bootstrap) if endpoint.was_reached]
         if self.endpoint(address).was_reached or not reached:
             return failure
-        return AdvertisedNameFailed(failure, broker=node, bootstrap=str(reached[0].address))
+        return AdvertisedAddressError(failure, broker=node, bootstrap=str(reached[0].address))
 
     def _endpoints_for(self, addresses: Iterable[Address]) -> list[Endpoint]:
         """Return the endpoints of these addresses, without duplicates."""
@@ -320,7 +324,7 @@ class BrokerPool:
         except BaseException as error:
             if connection is not None:
                 connection.abort()
-            if isinstance(error, ConnectFailed):
+            if isinstance(error, ConnectError):
                 self._tried.add(address)
             raise
         self._tried.add(address)
@@ -349,21 +353,21 @@ class NodeLink:
         try:
             lane = self._endpoint().lane(self._lane)
             return await lane.connect(_deadline(self._timeout_s), is_urgent=self._is_urgent)
-        except ConnectFailed as failure:
+        except ConnectError as failure:
             raise self._pool.explain(failure, self._node) from None
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
-        call = Call(api_key, version, body, is_flexible, _deadline(self._timeout_s), self._is_urgent)
+        call = LaneRequest(api_key, version, body, is_flexible, _deadline(self._timeout_s), self._is_urgent)
         try:
             return await self._endpoint().lane(self._lane).request(call)
-        except ConnectFailed as failure:
+        except ConnectError as failure:
             raise self._pool.explain(failure, self._node) from None
 
     def _endpoint(self) -> Endpoint:
-        """Return the endpoint at the node's current address. Raises ConnectFailed if the address is unknown."""
+        """Return the endpoint at the node's current address. Raises ConnectError if the address is unknown."""
         address = self.address
         if address is None:
-            raise ConnectFailed(f"broker {self._node}", ConnectStep.NAME, "its address is unknown")
+            raise ConnectError(f"broker {self._node}", ConnectStep.NAME, "its address is unknown")
         return self._pool.endpoint(address)
 
 
@@ -391,27 +395,29 @@ class AnyLink:
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         deadline = _deadline(self._timeout_s)
-        call = Call(api_key, version, body, is_flexible, deadline, self._is_urgent, has_alternatives=True)
+        call = LaneRequest(
+            api_key, version, body, is_flexible, deadline, self._is_urgent, has_alternatives=True
+        )
         try:
             return await self._send_with_failover(
                 deadline, lambda endpoint: endpoint.lane(self._lane).request(call)
             )
-        except WithheldFromBroker as error:
+        except WithheldFromBrokerError as error:
             withheld = error
         return await self._try_other_brokers(call, withheld)
 
-    async def _try_other_brokers(self, call: Call, first: WithheldFromBroker) -> bytes:
+    async def _try_other_brokers(self, call: LaneRequest, first: WithheldFromBrokerError) -> bytes:
         """Send a withheld request to other brokers. If none is free, queue at one that is only busy."""
         withheld = {first.address: first}
         while len(withheld) < _MAX_BROKERS_TRIED:
             connect_by = min(_deadline(_ALTERNATIVE_CONNECT_S), (_deadline(0) + call.deadline) / 2)
             try:
                 endpoint = await self._choice.another(self._lane, connect_by, excluded=withheld)
-            except (ConnectFailed, NoResponseError):
+            except (ConnectError, NoResponseError):
                 break
             try:
                 return await self._request_at(endpoint, call)
-            except WithheldFromBroker as error:
+            except WithheldFromBrokerError as error:
                 withheld[endpoint.address] = error
         # Advertised addresses come first: a request to any other address occupies every broker.
         for address in sorted(withheld, key=lambda candidate: candidate not in self._pool.known().values()):
@@ -421,13 +427,13 @@ class AnyLink:
                 )
         raise first
 
-    async def _request_at(self, endpoint: Endpoint, call: Call) -> bytes:
+    async def _request_at(self, endpoint: Endpoint, call: LaneRequest) -> bytes:
         """Send the request to a specific endpoint, and mark the endpoint as failed if it cannot be reached."""
         try:
             return await endpoint.lane(self._lane).request(call)
-        except NotSupported as error:
+        except NotSupportedError as error:
             raise NoResponseError(str(error)) from None  # the version was negotiated with another broker
-        except (ConnectFailed, NoResponseError):
+        except (ConnectError, NoResponseError):
             self._choice.mark_failed(self._lane, endpoint)
             raise
 
@@ -439,15 +445,15 @@ class AnyLink:
         except NoResponseError:
             self._choice.mark_failed(self._lane, endpoint)
             raise
-        except ConnectFailed:
+        except ConnectError:
             self._choice.mark_failed(self._lane, endpoint)
         endpoint = await self._choice.choose(self._lane, deadline, is_urgent=self._is_urgent)
         try:
             return await send(endpoint)
-        except NotSupported as error:
+        except NotSupportedError as error:
             # The version was negotiated with the previous broker. During an upgrade, this one may not support it.
             raise NoResponseError(str(error)) from None
-        except (ConnectFailed, NoResponseError):
+        except (ConnectError, NoResponseError):
             self._choice.mark_failed(self._lane, endpoint)
             raise
 

@@ -8,11 +8,11 @@ import string
 import time
 from collections.abc import Sequence
 
-from ktui.adapters.authentication.certificate_times import lifetime_of_identity
-from ktui.adapters.authentication.oauth import NoToken
+from ktui.adapters.authentication.certificate_times import client_certificate_validity
+from ktui.adapters.authentication.oauth import TokenError
 from ktui.adapters.authentication.security import PasswordLogin, Security
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectStep
-from ktui.adapters.routes.route import HopFailed
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep
+from ktui.adapters.routes.route import TunnelError
 
 _NOT_TLS = frozenset({"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "UNEXPECTED_MESSAGE", "HTTP_REQUEST"})
 _CLIENT_CERTIFICATE_ALERTS = (
@@ -24,7 +24,7 @@ _CLIENT_CERTIFICATE_ALERTS = (
 )
 """The suffixes of the TLS alerts that report a missing or unacceptable client certificate."""
 _EXCERPT_BYTES = 24
-REFUSED_LOGIN = 58
+SASL_AUTHENTICATION_FAILED = 58
 """Kafka's error code for rejected credentials."""
 _ENCODING_HINT = (
     "; the username or password contains non-ASCII characters, which Java reads as ISO-8859-1. In the "
@@ -33,15 +33,15 @@ _ENCODING_HINT = (
 _PRINTABLE = frozenset(string.ascii_letters + string.digits + string.punctuation + " ")
 
 
-class StrayBytes(Exception):
+class UnexpectedBytesError(Exception):
     """The peer sent other bytes where a Kafka frame should begin."""
 
     def __init__(self, head: bytes) -> None:
-        super().__init__(describe(head))
+        super().__init__(describe_peer_protocol(head))
         self.head = head
 
 
-def describe(head: bytes) -> str:
+def describe_peer_protocol(head: bytes) -> str:
     """Return a message that guesses the peer's protocol from its first bytes."""
     if head.startswith((b"\x15\x03", b"\x16\x03")):
         return "the port uses TLS"
@@ -55,18 +55,20 @@ def describe(head: bytes) -> str:
     return "this is not a Kafka server"
 
 
-def reason_of(error: BaseException, step: ConnectStep, security: Security) -> tuple[ConnectStep, str]:
+def describe_connect_error(
+    error: BaseException, step: ConnectStep, security: Security
+) -> tuple[ConnectStep, str]:
     """Return the step at which a connection failed, and the reason.
 
     The step may differ from `step`, because TLS problems can surface after the handshake.
     """
-    if isinstance(error, HopFailed):
+    if isinstance(error, TunnelError):
         return ConnectStep.CONNECT, str(error)
     if isinstance(error, ssl.SSLError):
         return ConnectStep.TLS, _describe_tls_error(error, security)
     if step is ConnectStep.NAME:
         return step, _describe_dns_error(error)
-    if isinstance(error, StrayBytes):
+    if isinstance(error, UnexpectedBytesError):
         if error.head.startswith((b"\x15\x03", b"\x16\x03")):
             return ConnectStep.TLS, f"the port uses TLS, but security.protocol is {security.protocol}"
         return ConnectStep.PROTOCOL, str(error)
@@ -85,10 +87,10 @@ def reason_of(error: BaseException, step: ConnectStep, security: Security) -> tu
     return step, _lowercase_first(str(error)) or type(error).__name__
 
 
-def login_reason(error: BaseException, security: Security, offered: Sequence[str]) -> str | None:
+def describe_sasl_error(error: BaseException, security: Security, offered: Sequence[str]) -> str | None:
     """Return why authentication failed, based on the node's error code or its enabled mechanisms.
 
-    Return None for a network error, which `reason_of` describes.
+    Return None for a network error, which `describe_connect_error` describes.
     """
     if isinstance(error, OSError | EOFError):
         return None
@@ -100,21 +102,21 @@ def login_reason(error: BaseException, security: Security, offered: Sequence[str
             return f"{mechanism} is not enabled on this listener (enabled: {listed})"
         case 34:
             return f"this listener does not use SASL, but security.protocol is {security.protocol}"
-        case errno if errno == REFUSED_LOGIN:
+        case errno if errno == SASL_AUTHENTICATION_FAILED:
             message = error.args[0] if error.args else None
             reason = printable(message) if isinstance(message, str) and message else "authentication failed"
             return reason + (_ENCODING_HINT if isinstance(login, PasswordLogin) and login.other else "")
-    if isinstance(error, NoToken):
+    if isinstance(error, TokenError):
         return str(error)
     if type(error).__name__ == "IncompatibleBrokerVersion":
         return f"this node does not use SASL, but security.protocol is {security.protocol}"
     return "malformed authentication response"
 
 
-def broken_reason(error: BaseException, security: Security, *, is_first: bool) -> str:
+def describe_disconnect(error: BaseException, security: Security, *, is_first: bool) -> str:
     """Return why an established connection ended. `is_first` means that it ended before the first response."""
     if not isinstance(error, EOFError | ConnectionResetError):
-        return reason_of(error, ConnectStep.CONNECT, security)[1]
+        return describe_connect_error(error, ConnectStep.CONNECT, security)[1]
     reason = "the connection was closed before the response arrived"
     if not is_first or security.protocol.has_sasl:
         return reason
@@ -124,11 +126,11 @@ def broken_reason(error: BaseException, security: Security, *, is_first: bool) -
     )
 
 
-def first_request_failed(address: str, message: str) -> ConnectFailed:
-    """Return the failure of a connection's first request as a failure to connect, with the step of `broken_reason`."""
+def first_request_error(address: str, message: str) -> ConnectError:
+    """Return the failure of a connection's first request as a failure to connect, with the step of `describe_disconnect`."""
     reason, sasl = message.removeprefix(f"{address}: "), f"{ConnectStep.SASL}: "
     step = ConnectStep.SASL if reason.startswith(sasl) else ConnectStep.PROTOCOL
-    return ConnectFailed(address, step, reason.removeprefix(sasl))
+    return ConnectError(address, step, reason.removeprefix(sasl))
 
 
 def printable(text: str) -> str:
@@ -186,7 +188,7 @@ def _describe_close_after_handshake(security: Security) -> str:
 
 def _certificate_validity_problem(security: Security) -> str | None:
     """Return text such as `expired on …` if the client certificate is expired or not valid yet, or else None."""
-    validity, now = lifetime_of_identity(security.tls), time.time()
+    validity, now = client_certificate_validity(security.tls), time.time()
     return None if validity is None or validity.is_good(now) else validity.describe(now)
 
 

@@ -12,16 +12,16 @@ from ktui.adapters.common.addresses import Address
 
 SockAddr: TypeAlias = tuple[Any, ...]
 """An address for `socket.connect`. Its shape depends on the address family."""
-Found: TypeAlias = list[tuple[socket.AddressFamily, SockAddr]]
+ResolvedAddresses: TypeAlias = list[tuple[socket.AddressFamily, SockAddr]]
 
 
 class Resolver:
     """A DNS resolver that uses at most one thread per name. Concurrent callers share a pending lookup."""
 
     def __init__(self) -> None:
-        self._pending: dict[Address, asyncio.Future[Found | Exception]] = {}
+        self._pending: dict[Address, asyncio.Future[ResolvedAddresses | Exception]] = {}
 
-    async def resolve(self, address: Address) -> Found:
+    async def resolve(self, address: Address) -> ResolvedAddresses:
         """Return all socket addresses in the system's order. Raises OSError or UnicodeError if there are none."""
         try:
             return _getaddrinfo(address, socket.AI_NUMERICHOST)
@@ -38,7 +38,7 @@ class Resolver:
         return outcome
 
 
-def _getaddrinfo(address: Address, flags: int) -> Found:
+def _getaddrinfo(address: Address, flags: int) -> ResolvedAddresses:
     """Return the TCP socket addresses for a host and port. This call may block."""
     found = socket.getaddrinfo(address.host, address.port, type=socket.SOCK_STREAM, flags=flags)
     return [(family, sockaddr) for family, _, _, _, sockaddr in found]

@@ -52,7 +52,7 @@ def timed() -> Iterator[Timing]:
             timing.came_at = monotonic()
 
 
-def note(sent_at: float, came_at: float) -> None:
+def record_timing(sent_at: float, came_at: float) -> None:
     """Store a request's send and arrival times in the enclosing `timed` block, if there is one."""
     timing = _CURRENT_TIMING.get()
     if timing is not None:

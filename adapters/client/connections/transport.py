@@ -11,13 +11,13 @@ from collections.abc import Awaitable
 from functools import partial
 from typing import Any, Final, Protocol
 
-from ktui.adapters.authentication.certificate_times import Lifetime, lifetime_of
-from ktui.adapters.authentication.kerberos import KerberosSteps
-from ktui.adapters.authentication.oauth import NoToken, OAuthSteps
+from ktui.adapters.authentication.certificate_times import CertificateValidity, parse_validity
+from ktui.adapters.authentication.kerberos import KerberosAuthenticator
+from ktui.adapters.authentication.oauth import OAuthAuthenticator, TokenError
 from ktui.adapters.authentication.security import KerberosLogin, PasswordLogin, Security
 from ktui.adapters.authentication.token_source import TokenSource
 from ktui.adapters.client.connections.dial import DialProgress
-from ktui.adapters.client.connections.frame_reader import FrameReader, ResponseFrame, end_of
+from ktui.adapters.client.connections.frame_reader import FrameReader, ResponseFrame, wait_for_stream_end
 from ktui.adapters.client.connections.lean_aiokafka import (
     AbstractTokenProvider,
     AIOKafkaConnection,
@@ -26,28 +26,28 @@ from ktui.adapters.client.connections.lean_aiokafka import (
     KafkaError,
 )
 from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.client.connections.openings import Openings
-from ktui.adapters.client.connections.reasons import StrayBytes, broken_reason
+from ktui.adapters.client.connections.openings import SocketOpener
+from ktui.adapters.client.connections.reasons import UnexpectedBytesError, describe_disconnect
 from ktui.adapters.client.connections.request_frames import API_VERSIONS, RawRequest, decode_versions
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectStep, ProtocolError
 from ktui.adapters.common.secret import Secret
 from ktui.aliases import method_aliases
 
-LARGEST_RESPONSE: Final = 256 << 20
+MAX_RESPONSE_BYTES: Final = 256 << 20
 """The maximum size of a response. Metadata for a million partitions is about 45 MB."""
 _MAX_HANDSHAKE_BYTES: Final = 1 << 20
 _MAX_HEADER_BYTES: Final = 1_024
 _UNUSED_TIMEOUT_MS: Final = 24 * 3600 * 1000
 """A timeout that disables aiokafka's own, which would leave the connection open. ktui's closes it."""
 _SESSION_RENEWAL_SHARE: Final = 0.85
-FOREIGN: Final = (
+TRANSPORT_ERRORS: Final = (
     OSError,
     EOFError,
     KafkaError,
-    StrayBytes,
+    UnexpectedBytesError,
     ProtocolError,
-    NoToken,
+    TokenError,
     ValueError,
     LookupError,
     TypeError,
@@ -70,7 +70,7 @@ class ClusterAccess(Protocol):
     security: Security
     tls: ssl.SSLContext | None
     tokens: TokenSource | None
-    openings: Openings
+    openings: SocketOpener
     responded: set[Address]
     """The addresses that have responded to more than ApiVersions, which proves the settings right for them."""
 
@@ -104,7 +104,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self.ranges: dict[int, VersionRange] = {}
         self.offered_mechanisms: tuple[str, ...] = ()
         self.renew_at: float | None = None
-        self.certificate: Lifetime | None = None
+        self.certificate: CertificateValidity | None = None
         """The validity period of the node's certificate, or None without TLS."""
 
     async def handshake(self, sock: socket.socket, progress: DialProgress) -> None:
@@ -127,7 +127,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             raise
         tls: ssl.SSLObject | None = transport.get_extra_info("ssl_object")
         certificate = tls.getpeercert(binary_form=True) if tls is not None else None
-        self.certificate = lifetime_of(certificate) if certificate else None
+        self.certificate = parse_validity(certificate) if certificate else None
         self._reader, self._protocol = reader, protocol
         self._writer = asyncio.StreamWriter(transport, protocol, reader, self._loop)
         self._read_task = self._create_reader_task()
@@ -152,7 +152,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
 
     def allow_large_responses(self) -> None:
         """Raise the response size limit, now that the peer is known."""
-        self._max_response_bytes = LARGEST_RESPONSE
+        self._max_response_bytes = MAX_RESPONSE_BYTES
 
     async def _do_version_lookup(self) -> None:
         """Send ApiVersions v0 and store the node's supported versions."""
@@ -178,22 +178,22 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
                 self.renew_at = self._loop.time() + lifetime_ms / 1000 * _SESSION_RENEWAL_SHARE
         return response
 
-    def authenticator_oauth(self) -> OAuthSteps:
+    def authenticator_oauth(self) -> OAuthAuthenticator:
         """Return the authenticator that aiokafka uses for OAUTHBEARER."""
-        return OAuthSteps(super().authenticator_oauth().step)
+        return OAuthAuthenticator(super().authenticator_oauth().step)
 
-    def authenticator_gssapi(self) -> KerberosSteps:
+    def authenticator_gssapi(self) -> KerberosAuthenticator:
         """Return the authenticator that aiokafka uses for Kerberos."""
         login = self._connector.security.login
         assert isinstance(login, KerberosLogin)
-        return KerberosSteps(login, self._host)
+        return KerberosAuthenticator(login, self._host)
 
     def closing_reason(self, cause: BaseException) -> str:
         """Return why an established connection ended, with the likely cause if it ended right at the start."""
         if isinstance(cause, EOFError):  # also raised for a request sent after the connection ended
             cause = self._ended_by or cause
         is_first = self._response_count == 1 and self._address not in self._connector.responded
-        return broken_reason(cause, self._connector.security, is_first=is_first)
+        return describe_disconnect(cause, self._connector.security, is_first=is_first)
 
     def abort(self) -> None:
         """Close the socket immediately, without waiting for the peer."""
@@ -215,7 +215,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self.came_at = frame.came_at
         try:
             self._dispatch_frame(frame)
-        except FOREIGN as error:
+        except TRANSPORT_ERRORS as error:
             self.close(exc=error)
 
     def _dispatch_frame(self, frame: ResponseFrame) -> None:
@@ -240,7 +240,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             return
         reader, explained = transport._reader, transport._explained
         del transport
-        raise await explained(await end_of(reader))
+        raise await explained(await wait_for_stream_end(reader))
 
     @classmethod
     def _on_read_task_error(cls, self_ref: weakref.ref[Transport], read_task: asyncio.Task[None]) -> None:
@@ -268,7 +268,7 @@ class _StaticTokenProvider(AbstractTokenProvider):  # type: ignore[misc]
         return dict(self._extensions)
 
 
-def root_of(error: BaseException) -> BaseException:
+def unwrap_error(error: BaseException) -> BaseException:
     """Return the underlying cause of an aiokafka connection error. Other errors are returned unchanged."""
     if isinstance(error, KafkaConnectionError):
         return EOFError() if error.__cause__ is None else error.__cause__

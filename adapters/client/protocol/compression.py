@@ -17,10 +17,10 @@ from typing import Final
 
 import cramjam
 
-from ktui.adapters.client.protocol.decompressed_size import most_inflated, snappy_blocks
-from ktui.adapters.common.errors import NotSupported, ProtocolError
+from ktui.adapters.client.protocol.decompressed_size import max_decompressed_size, snappy_blocks
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 
-MOST_INFLATED: Final = 64 << 20
+MAX_DECOMPRESSED_BYTES: Final = 64 << 20
 """The maximum decompressed size of a batch. Larger batches are skipped, to bound memory use."""
 GZIP: Final = 1
 ZSTD: Final = 4
@@ -30,12 +30,12 @@ _BUFFER_FULL_MESSAGE: Final = "whole buffer"
 """Part of cramjam's error message when the output does not fit in the buffer."""
 
 
-class TooLarge(ProtocolError):
+class BatchTooLargeError(ProtocolError):
     """A compressed batch would exceed the size limit when decompressed."""
 
     def __init__(self, size: int) -> None:
         super().__init__(
-            f"a compressed batch of {size:,} bytes would decompress to more than {MOST_INFLATED >> 20} MiB"
+            f"a compressed batch of {size:,} bytes would decompress to more than {MAX_DECOMPRESSED_BYTES >> 20} MiB"
         )
 
 
@@ -47,14 +47,14 @@ def compress(codec: int, data: bytes | bytearray) -> bytes:
 def decompress(codec: int, data: memoryview) -> bytes:
     """Decompress a batch's records without ever allocating more than the size limit.
 
-    Raises NotSupported for an unknown codec, ProtocolError for corrupt data, and `TooLarge` if the limit is
+    Raises NotSupportedError for an unknown codec, ProtocolError for corrupt data, and `BatchTooLargeError` if the limit is
     exceeded.
     """
     decompressor = _DECOMPRESSORS.get(codec)
     if decompressor is None:
-        raise NotSupported(f"a batch uses the unsupported compression codec {codec}")
+        raise NotSupportedError(f"a batch uses the unsupported compression codec {codec}")
     try:
-        if most_inflated(codec, data) <= MOST_INFLATED:
+        if max_decompressed_size(codec, data) <= MAX_DECOMPRESSED_BYTES:
             return decompressor(data)
         bounded = _BOUNDED_DECOMPRESSORS.get(codec)
         if bounded is not None:
@@ -68,33 +68,33 @@ def decompress(codec: int, data: memoryview) -> bytes:
         OverflowError,
     ) as error:
         raise ProtocolError(f"{_UNREADABLE_MESSAGE}: {error}") from error
-    raise TooLarge(len(data))
+    raise BatchTooLargeError(len(data))
 
 
 def _decompress_gzip_bounded(data: memoryview) -> bytes:
-    """Decompress gzip data, raising `TooLarge` at the size limit.
+    """Decompress gzip data, raising `BatchTooLargeError` at the size limit.
 
     gzip's framing gives only a loose bound. zlib is slower than cramjam, but can stop at a given size.
     """
     decompressor = zlib.decompressobj(wbits=_GZIP_BITS)
-    output = decompressor.decompress(data, MOST_INFLATED)
+    output = decompressor.decompress(data, MAX_DECOMPRESSED_BYTES)
     if not decompressor.eof:
         # One more byte shows whether the data is too large or truncated.
         if decompressor.decompress(decompressor.unconsumed_tail, 1):
-            raise TooLarge(len(data))
+            raise BatchTooLargeError(len(data))
         if not decompressor.eof:
             raise ProtocolError(f"{_UNREADABLE_MESSAGE}: it is truncated")
     return output
 
 
 def _decompress_bounded(decompress_into: Callable[[memoryview, bytearray], int], data: memoryview) -> bytes:
-    """Decompress into a buffer of the maximum size, raising `TooLarge` if the output does not fit."""
-    buffer = bytearray(MOST_INFLATED)
+    """Decompress into a buffer of the maximum size, raising `BatchTooLargeError` if the output does not fit."""
+    buffer = bytearray(MAX_DECOMPRESSED_BYTES)
     try:
         return bytes(memoryview(buffer)[: decompress_into(data, buffer)])
     except cramjam.DecompressionError as error:
         if _BUFFER_FULL_MESSAGE in str(error):
-            raise TooLarge(len(data)) from None
+            raise BatchTooLargeError(len(data)) from None
         raise
 
 

@@ -25,7 +25,7 @@ _ZSTD_BLOCK: Final = 1 << 17
 _UINT32: Final = struct.Struct("<I")
 
 
-def most_inflated(codec: int, data: memoryview) -> int:
+def max_decompressed_size(codec: int, data: memoryview) -> int:
     """Return an upper bound on the decompressed size. Raises ValueError or struct.error for malformed data."""
     bound = _SIZE_BOUNDS.get(codec)
     return len(data) if bound is None else bound(data)

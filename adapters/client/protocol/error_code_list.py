@@ -187,7 +187,7 @@ RETRIABLE: Final = frozenset(
 )
 """The codes that Kafka's own clients retry."""
 
-PERMISSION: Final = frozenset(
+AUTHORIZATION_ERRORS: Final = frozenset(
     {
         ErrorCode.TOPIC_AUTHORIZATION_FAILED,
         ErrorCode.GROUP_AUTHORIZATION_FAILED,

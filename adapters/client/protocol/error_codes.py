@@ -5,10 +5,18 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui.adapters.client.protocol.error_code_list import PERMISSION, RETRIABLE, ErrorCode
-from ktui.adapters.common.errors import AuthorizationError, NotSupported, RequestError
+from ktui.adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS, RETRIABLE, ErrorCode
+from ktui.adapters.common.errors import AuthorizationError, NotSupportedError, RequestError
 
-__all__ = ["ErrorCode", "ThrottledError", "check", "is_retriable", "name_of", "refusal", "sentence_of"]
+__all__ = [
+    "ErrorCode",
+    "ThrottledError",
+    "describe_error_code",
+    "error_code_name",
+    "error_for_code",
+    "is_retriable",
+    "raise_for_code",
+]
 
 _MESSAGES: Final[Mapping[int, str]] = {
     ErrorCode.UNKNOWN_SERVER_ERROR: "the server hit an unexpected error; see its log",
@@ -71,7 +79,7 @@ class ThrottledError(RequestError):
         self.throttle_s = throttle_s
 
 
-def name_of(code: int) -> str:
+def error_code_name(code: int) -> str:
     """Return Kafka's name for an error code, or "ERROR_n" for an unknown code."""
     try:
         return ErrorCode(code).name
@@ -79,9 +87,9 @@ def name_of(code: int) -> str:
         return f"ERROR_{code}"
 
 
-def sentence_of(code: int) -> str:
+def describe_error_code(code: int) -> str:
     """Return a readable description of an error code, without a full stop."""
-    return _MESSAGES.get(code) or name_of(code).replace("_", " ").lower()
+    return _MESSAGES.get(code) or error_code_name(code).replace("_", " ").lower()
 
 
 def is_retriable(code: int) -> bool:
@@ -89,30 +97,30 @@ def is_retriable(code: int) -> bool:
     return code in RETRIABLE
 
 
-def refusal(code: int, message: str | None = None, *, needs: str | None = None) -> RequestError:
+def error_for_code(code: int, message: str | None = None, *, needs: str | None = None) -> RequestError:
     """Return the exception for a non-zero error code.
 
     An authorization failure becomes an AuthorizationError, which names the permission in `needs` if that is
     given.
     """
-    if code in PERMISSION:
-        text = f"needs {needs}" if needs else message or sentence_of(code)
-        return AuthorizationError(code, name_of(code), text)
-    error = RequestError(code, name_of(code), message or sentence_of(code))
+    if code in AUTHORIZATION_ERRORS:
+        text = f"needs {needs}" if needs else message or describe_error_code(code)
+        return AuthorizationError(code, error_code_name(code), text)
+    error = RequestError(code, error_code_name(code), message or describe_error_code(code))
     error.is_retriable = is_retriable(code)
     return error
 
 
-def check(
+def raise_for_code(
     code: int, message: str | None = None, *, needs: str | None = None, asked: str | None = None
 ) -> None:
     """Raise the exception for an error code, unless the code is 0.
 
     `needs` names the required permission. `asked` names the request, and turns a code that means that the
-    server does not implement it into NotSupported.
+    server does not implement it into NotSupportedError.
     """
     if not code:
         return
     if asked is not None and code in _UNSUPPORTED_CODES:
-        raise NotSupported(f"the server does not support {asked} ({name_of(code)})")
-    raise refusal(code, message, needs=needs)
+        raise NotSupportedError(f"the server does not support {asked} ({error_code_name(code)})")
+    raise error_for_code(code, message, needs=needs)

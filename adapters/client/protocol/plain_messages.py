@@ -16,7 +16,7 @@ from ktui.adapters.client.protocol.primitive_types import WireReader, uvarint, u
 Fields = Mapping[str, object]
 
 
-class WireKind(NamedTuple):
+class WireType(NamedTuple):
     """A wire type: the functions that read and write its values at a given version."""
 
     read: Callable[[WireReader, int], Any]
@@ -28,7 +28,7 @@ class WireField(NamedTuple):
     """The definition of one message field. Fields are listed in wire order."""
 
     name: str
-    kind: WireKind
+    kind: WireType
     since: int = 0
     tag: int | None = None
     """The tag number, if this is a tagged field."""
@@ -77,7 +77,7 @@ def _read_fields(fields: Sequence[WireField], wire: WireReader, version: int) ->
 
 
 def _read_tagged(
-    known: Mapping[int, tuple[str, WireKind]], values: dict[str, object], wire: WireReader, version: int
+    known: Mapping[int, tuple[str, WireType]], values: dict[str, object], wire: WireReader, version: int
 ) -> None:
     """Read a struct's tagged fields into `values`, skipping unknown tags."""
     count, wire.position = uvarint(wire.data, wire.position)
@@ -105,14 +105,14 @@ def _write_fields(fields: Sequence[WireField], values: Fields, version: int, is_
     return b"".join((*parts, uvarint_bytes(len(tagged)) if is_flexible else b"", *tagged))
 
 
-def _fixed_size_type(form: str) -> WireKind:
+def _fixed_size_type(form: str) -> WireType:
     """Return the wire type for a fixed-size value with this `struct` format."""
     packed = struct.Struct(form)
 
     def read(wire: WireReader, _: int) -> Any:
         return packed.unpack(wire.take(packed.size))[0]
 
-    return WireKind(read, lambda value, *_: packed.pack(value))
+    return WireType(read, lambda value, *_: packed.pack(value))
 
 
 def _write_text(text: str | None, _: int, is_flexible: bool) -> bytes:
@@ -122,7 +122,7 @@ def _write_text(text: str | None, _: int, is_flexible: bool) -> bytes:
     return (uvarint_bytes(length + 1) if is_flexible else struct.pack(">h", length)) + data
 
 
-def array(entry: WireKind, *, least_bytes: int) -> WireKind:
+def array(entry: WireType, *, least_bytes: int) -> WireType:
     """Return the wire type for an array whose entries take at least `least_bytes` each.
 
     None is written as null, and null is read as empty.
@@ -136,19 +136,19 @@ def array(entry: WireKind, *, least_bytes: int) -> WireKind:
         length = uvarint_bytes(count + 1) if is_flexible else struct.pack(">i", count)
         return length + b"".join(entry.write(value, version, is_flexible) for value in values or ())
 
-    return WireKind(read, write)
+    return WireType(read, write)
 
 
-def struct_of(*fields: WireField) -> WireKind:
+def struct_of(*fields: WireField) -> WireType:
     """Return the wire type for a nested struct with these fields."""
 
     def write(values: Fields, version: int, is_flexible: bool) -> bytes:
         return _write_fields(fields, values, version, is_flexible)
 
-    return WireKind(lambda wire, version: _read_fields(fields, wire, version), write)
+    return WireType(lambda wire, version: _read_fields(fields, wire, version), write)
 
 
-def nullable_array(entry: WireKind, *, least_bytes: int) -> WireKind:
+def nullable_array(entry: WireType, *, least_bytes: int) -> WireType:
     """Return the wire type for an array that reads null as None, for flexible versions only."""
     present = array(entry, least_bytes=least_bytes)
 
@@ -157,10 +157,10 @@ def nullable_array(entry: WireKind, *, least_bytes: int) -> WireKind:
         values = present.read(wire, version)
         return None if is_null else values
 
-    return WireKind(read, present.write)
+    return WireType(read, present.write)
 
 
-def nullable_struct(*fields: WireField) -> WireKind:
+def nullable_struct(*fields: WireField) -> WireType:
     """Return the wire type for a struct that follows a marker byte, which is negative for null (KIP-893)."""
     present = struct_of(*fields)
 
@@ -170,10 +170,10 @@ def nullable_struct(*fields: WireField) -> WireKind:
     def write(values: Fields | None, version: int, is_flexible: bool) -> bytes:
         return b"\xff" if values is None else b"\x01" + present.write(values, version, is_flexible)
 
-    return WireKind(read, write)
+    return WireType(read, write)
 
 
-def entries(*fields: WireField) -> WireKind:
+def struct_array(*fields: WireField) -> WireType:
     """Return the wire type for an array of structs with these fields."""
     return array(struct_of(*fields), least_bytes=1)
 
@@ -197,11 +197,11 @@ UINT16: Final = _fixed_size_type(">H")
 INT32: Final = _fixed_size_type(">i")
 INT64: Final = _fixed_size_type(">q")
 UUID: Final = _fixed_size_type(">16s")
-TEXT: Final = WireKind(lambda wire, _: wire.nullable_string(), _write_text)
-RECORDS: Final = WireKind(_read_records, _write_unsupported)
+TEXT: Final = WireType(lambda wire, _: wire.nullable_string(), _write_text)
+RECORDS: Final = WireType(_read_records, _write_unsupported)
 """A records field. It can be megabytes, so it is read as a view of the response. Null reads as empty."""
 _MILLISECOND: Final = timedelta(milliseconds=1)
-DURATION: Final = WireKind(
+DURATION: Final = WireType(
     lambda wire, _: timedelta(milliseconds=wire.int32()),
     lambda value, *_: struct.pack(">i", value // _MILLISECOND),
 )
@@ -216,5 +216,5 @@ def _read_timestamp(wire: WireReader, version: int) -> datetime | None:
         raise ValueError(f"the timestamp {at_ms} is out of range") from None
 
 
-TIMESTAMP: Final = WireKind(_read_timestamp, _write_unsupported)
+TIMESTAMP: Final = WireType(_read_timestamp, _write_unsupported)
 """A timestamp field. Kafka's -1 reads as None."""

@@ -18,9 +18,9 @@ from ktui.adapters.client.protocol.plain_messages import (
     WireField,
     WireMessage,
     array,
-    entries,
     nullable_array,
     nullable_struct,
+    struct_array,
 )
 
 _TEXTS: Final = array(TEXT, least_bytes=1)
@@ -36,11 +36,11 @@ _LIST_OFFSETS: Final = WireMessage(
         WireField("isolation_level", INT8, 2),
         WireField(
             "topics",
-            entries(
+            struct_array(
                 WireField("name", TEXT),
                 WireField(
                     "partitions",
-                    entries(
+                    struct_array(
                         WireField("partition_index", INT32),
                         WireField("current_leader_epoch", INT32, 4, default=-1),
                         WireField("timestamp", INT64),
@@ -54,11 +54,11 @@ _LIST_OFFSETS: Final = WireMessage(
         WireField("throttle_time", DURATION, 2),
         WireField(
             "topics",
-            entries(
+            struct_array(
                 WireField("name", TEXT),
                 WireField(
                     "partitions",
-                    entries(
+                    struct_array(
                         WireField("partition_index", INT32),
                         _ERROR,
                         WireField("timestamp", INT64),
@@ -88,14 +88,14 @@ _API_VERSIONS: Final = WireMessage(
         _ERROR,
         WireField(
             "api_keys",
-            entries(
+            struct_array(
                 WireField("api_key", INT16), WireField("min_version", INT16), WireField("max_version", INT16)
             ),
         ),
         WireField("throttle_time", DURATION, 1),
         WireField(
             "supported_features",
-            entries(
+            struct_array(
                 WireField("name", TEXT), WireField("min_version", INT16), WireField("max_version", INT16)
             ),
             since=3,
@@ -105,7 +105,7 @@ _API_VERSIONS: Final = WireMessage(
         WireField("finalized_features_epoch", INT64, since=3, tag=1, default=-1),
         WireField(
             "finalized_features",
-            entries(
+            struct_array(
                 WireField("name", TEXT),
                 WireField("max_version_level", INT16),
                 WireField("min_version_level", INT16),
@@ -120,12 +120,12 @@ _API_VERSIONS: Final = WireMessage(
 
 _NAME_AND_VALUE: Final = (WireField("name", TEXT), WireField("value", TEXT))
 _RESOURCE: Final = (WireField("resource_type", INT8), WireField("resource_name", TEXT))
-_CONFIGS: Final = entries(
+_CONFIGS: Final = struct_array(
     *_NAME_AND_VALUE,
     WireField("read_only", BOOL),
     WireField("config_source", INT8),
     WireField("is_sensitive", BOOL),
-    WireField("synonyms", entries(*_NAME_AND_VALUE, WireField("source", INT8))),
+    WireField("synonyms", struct_array(*_NAME_AND_VALUE, WireField("source", INT8))),
     WireField("config_type", INT8, 3),
     WireField("documentation", TEXT, 3),
 )
@@ -134,7 +134,7 @@ _DESCRIBE_CONFIGS: Final = WireMessage(
     versions=range(1, 5),
     flexible_from=4,
     request=(
-        WireField("resources", entries(*_RESOURCE, WireField("configuration_keys", _TEXTS))),
+        WireField("resources", struct_array(*_RESOURCE, WireField("configuration_keys", _TEXTS))),
         WireField("include_synonyms", BOOL, default=False),
         WireField("include_documentation", BOOL, 3, default=False),
     ),
@@ -142,7 +142,9 @@ _DESCRIBE_CONFIGS: Final = WireMessage(
         _THROTTLED,
         WireField(
             "results",
-            entries(_ERROR, WireField("error_message", TEXT), *_RESOURCE, WireField("configs", _CONFIGS)),
+            struct_array(
+                _ERROR, WireField("error_message", TEXT), *_RESOURCE, WireField("configs", _CONFIGS)
+            ),
         ),
     ),
 )
@@ -150,7 +152,7 @@ _DESCRIBE_CONFIGS: Final = WireMessage(
 _DESCRIBE_LOG_DIRS: Final = WireMessage(
     versions=range(1, 6),
     flexible_from=2,
-    request=(WireField("topics", entries(WireField("topic", TEXT), WireField("partitions", _IDS))),),
+    request=(WireField("topics", struct_array(WireField("topic", TEXT), WireField("partitions", _IDS))),),
 )
 
 _LIST_REASSIGNMENTS: Final = WireMessage(
@@ -158,7 +160,7 @@ _LIST_REASSIGNMENTS: Final = WireMessage(
     flexible_from=0,
     request=(
         WireField("timeout", DURATION),
-        WireField("topics", entries(WireField("name", TEXT), WireField("partition_indexes", _IDS))),
+        WireField("topics", struct_array(WireField("name", TEXT), WireField("partition_indexes", _IDS))),
     ),
     answer=(
         _THROTTLED,
@@ -166,11 +168,11 @@ _LIST_REASSIGNMENTS: Final = WireMessage(
         WireField("error_message", TEXT),
         WireField(
             "topics",
-            entries(
+            struct_array(
                 WireField("name", TEXT),
                 WireField(
                     "partitions",
-                    entries(
+                    struct_array(
                         WireField("partition_index", INT32),
                         WireField("replicas", _IDS),
                         WireField("adding_replicas", _IDS),
@@ -182,7 +184,7 @@ _LIST_REASSIGNMENTS: Final = WireMessage(
     ),
 )
 
-_REPLICA_STATES: Final = entries(
+_REPLICA_STATES: Final = struct_array(
     WireField("replica_id", INT32),
     WireField("replica_directory_id", UUID, 2),
     WireField("log_end_offset", INT64),
@@ -196,9 +198,9 @@ _DESCRIBE_QUORUM: Final = WireMessage(
     request=(
         WireField(
             "topics",
-            entries(
+            struct_array(
                 WireField("topic_name", TEXT),
-                WireField("partitions", entries(WireField("partition_index", INT32))),
+                WireField("partitions", struct_array(WireField("partition_index", INT32))),
             ),
         ),
     ),
@@ -207,11 +209,11 @@ _DESCRIBE_QUORUM: Final = WireMessage(
         WireField("error_message", TEXT, 2),
         WireField(
             "topics",
-            entries(
+            struct_array(
                 WireField("topic_name", TEXT),
                 WireField(
                     "partitions",
-                    entries(
+                    struct_array(
                         WireField("partition_index", INT32),
                         _ERROR,
                         WireField("error_message", TEXT, 2),
@@ -226,11 +228,11 @@ _DESCRIBE_QUORUM: Final = WireMessage(
         ),
         WireField(
             "nodes",
-            entries(
+            struct_array(
                 WireField("node_id", INT32),
                 WireField(
                     "listeners",
-                    entries(WireField("name", TEXT), WireField("host", TEXT), WireField("port", UINT16)),
+                    struct_array(WireField("name", TEXT), WireField("host", TEXT), WireField("port", UINT16)),
                 ),
             ),
             since=2,
@@ -255,7 +257,7 @@ _DESCRIBE_CLUSTER: Final = WireMessage(
         WireField("controller_id", INT32),
         WireField(
             "brokers",
-            entries(
+            struct_array(
                 WireField("broker_id", INT32),
                 WireField("host", TEXT),
                 WireField("port", INT32),
@@ -276,7 +278,7 @@ _DESCRIBE_TRANSACTIONS: Final = WireMessage(
         _THROTTLED,
         WireField(
             "transaction_states",
-            entries(
+            struct_array(
                 _ERROR,
                 WireField("transactional_id", TEXT),
                 WireField("transaction_state", TEXT),
@@ -284,14 +286,14 @@ _DESCRIBE_TRANSACTIONS: Final = WireMessage(
                 WireField("transaction_start_time", TIMESTAMP),
                 WireField("producer_id", INT64),
                 WireField("producer_epoch", INT16),
-                WireField("topics", entries(WireField("topic", TEXT), WireField("partitions", _IDS))),
+                WireField("topics", struct_array(WireField("topic", TEXT), WireField("partitions", _IDS))),
             ),
         ),
     ),
 )
 
 _CURSOR: Final = nullable_struct(WireField("topic_name", TEXT), WireField("partition_index", INT32))
-_PARTITIONS_WITH_ELR: Final = entries(
+_PARTITIONS_WITH_ELR: Final = struct_array(
     _ERROR,
     WireField("partition_index", INT32),
     WireField("leader_id", INT32),
@@ -307,7 +309,7 @@ _DESCRIBE_TOPIC_PARTITIONS: Final = WireMessage(
     versions=range(1),
     flexible_from=0,
     request=(
-        WireField("topics", entries(WireField("name", TEXT))),
+        WireField("topics", struct_array(WireField("name", TEXT))),
         WireField("response_partition_limit", INT32),
         WireField("cursor", _CURSOR),
     ),
@@ -315,7 +317,7 @@ _DESCRIBE_TOPIC_PARTITIONS: Final = WireMessage(
         _THROTTLED,
         WireField(
             "topics",
-            entries(
+            struct_array(
                 _ERROR,
                 WireField("name", TEXT),
                 WireField("topic_id", UUID),
@@ -328,7 +330,7 @@ _DESCRIBE_TOPIC_PARTITIONS: Final = WireMessage(
     ),
 )
 
-BY_KEY: Final = {
+MESSAGES_BY_API_KEY: Final = {
     2: _LIST_OFFSETS,
     16: _LIST_GROUPS,
     18: _API_VERSIONS,

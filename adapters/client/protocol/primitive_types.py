@@ -42,7 +42,7 @@ def uvarint(data: bytes, position: int) -> tuple[int, int]:
     raise ValueError("a varint is too long")
 
 
-def after_tags(data: bytes, position: int) -> int:
+def skip_tagged_fields(data: bytes, position: int) -> int:
     """Skip a struct's tagged fields, and return the position after them."""
     tags, position = uvarint(data, position)
     for _ in range(tags):
@@ -132,7 +132,7 @@ class WireReader:
     def tags(self) -> None:
         """Skip the tagged fields that end a struct. Non-flexible versions have none."""
         if self.is_flexible:
-            self.position = after_tags(self.data, self.position)
+            self.position = skip_tagged_fields(self.data, self.position)
 
     def end(self) -> None:
         """Raise ValueError unless all bytes have been read."""

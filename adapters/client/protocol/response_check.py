@@ -13,7 +13,7 @@ from typing import Any, Final, NamedTuple, get_args, get_origin
 
 from ktui.adapters.client.protocol.primitive_types import uvarint
 
-Pass = Callable[[bytes, int], int]
+Skipper = Callable[[bytes, int], int]
 """A function that takes a value's position and returns the position after it.
 
 It raises IndexError or ValueError if the data ends too early.
@@ -40,7 +40,7 @@ _BYTES: Final = frozenset({"bytes", "records"})
 class _Field(NamedTuple):
     """The function that skips a field, and the field's size if that is fixed."""
 
-    skip: Pass
+    skip: Skipper
     fixed: int | None
     """The size in bytes, or None if it varies."""
 
@@ -55,10 +55,10 @@ def check_lengths(cls: Any, data: bytes) -> None:
 
 
 @lru_cache(maxsize=512)
-def _entity_skipper(cls: Any) -> Pass:
+def _entity_skipper(cls: Any) -> Skipper:
     """Return a function that skips one entity of this kio class."""
-    steps: list[Pass] = []
-    tagged: dict[int, Pass] = {}
+    steps: list[Skipper] = []
+    tagged: dict[int, Skipper] = {}
     fixed = 0
     for field in fields(cls):
         layout = _field_layout(cls, field)
@@ -127,7 +127,7 @@ def _primitive_layout(kafka_type: str, is_flexible: bool) -> _Field:
     return _Field(_length_prefixed_skipper(4) if kafka_type in _BYTES else _length_prefixed_skipper(2), None)
 
 
-def _fixed_skipper(size: int) -> Pass:
+def _fixed_skipper(size: int) -> Skipper:
     """Return a function that skips a fixed number of bytes."""
     return lambda data, position: position + size
 
@@ -138,7 +138,7 @@ def _skip_compact_bytes(data: bytes, position: int) -> int:
     return position + max(0, length - 1)
 
 
-def _length_prefixed_skipper(width: int) -> Pass:
+def _length_prefixed_skipper(width: int) -> Skipper:
     """Return a function that skips a value whose length prefix is `width` bytes wide."""
 
     def skip(data: bytes, position: int) -> int:
@@ -155,7 +155,7 @@ def _read_signed(data: bytes, position: int, width: int) -> int:
     return int.from_bytes(data[position : position + width], "big", signed=True)
 
 
-def _array_skipper(item: _Field, *, is_flexible: bool) -> Pass:
+def _array_skipper(item: _Field, *, is_flexible: bool) -> Skipper:
     """Return a function that skips an array of these items, and rejects an impossible count."""
 
     def skip(data: bytes, position: int) -> int:
@@ -175,7 +175,7 @@ def _array_skipper(item: _Field, *, is_flexible: bool) -> Pass:
     return skip
 
 
-def _nullable_skipper(entity: Pass) -> Pass:
+def _nullable_skipper(entity: Skipper) -> Skipper:
     """Return a function that skips a nullable struct, whose first byte says whether it is present."""
 
     def skip(data: bytes, position: int) -> int:
@@ -184,7 +184,7 @@ def _nullable_skipper(entity: Pass) -> Pass:
     return skip
 
 
-def _tagged_fields_skipper(known: dict[int, Pass]) -> Pass:
+def _tagged_fields_skipper(known: dict[int, Skipper]) -> Skipper:
     """Return a function that skips tagged fields, and checks the lengths of the known ones."""
 
     def skip(data: bytes, position: int) -> int:

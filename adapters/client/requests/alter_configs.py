@@ -12,7 +12,7 @@ from enum import IntEnum
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.client.requests.config_values import ResourceType
+from ktui.adapters.client.requests.config_values import ConfigResourceType
 from ktui.adapters.common.errors import ProtocolError
 
 
@@ -29,8 +29,11 @@ ConfigSteps = Iterable[tuple[str, ConfigStep, str | None]]
 
 
 async def alter_configs(
-    link: Link, resources: Mapping[tuple[ResourceType, str], ConfigSteps], *, validate_only: bool = False
-) -> dict[tuple[ResourceType, str], ChangeResult]:
+    link: Link,
+    resources: Mapping[tuple[ConfigResourceType, str], ConfigSteps],
+    *,
+    validate_only: bool = False,
+) -> dict[tuple[ConfigResourceType, str], ChangeResult]:
     """Apply config operations, and return the result for each resource.
 
     Resources are keyed by type and name. A broker's name is its ID, or empty for the cluster-wide defaults.
@@ -50,7 +53,7 @@ async def alter_configs(
     }
     response = await exchange(link, ApiKey.INCREMENTAL_ALTER_CONFIGS, request)
     results = {
-        (ResourceType(entry.resource_type), entry.resource_name): ChangeResult.from_entry(entry)
+        (ConfigResourceType(entry.resource_type), entry.resource_name): ChangeResult.from_entry(entry)
         for entry in response.responses
     }
     missing = [name for kind, name in resources if (kind, name) not in results]

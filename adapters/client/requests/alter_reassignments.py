@@ -7,7 +7,7 @@ from datetime import timedelta
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import check
+from ktui.adapters.client.protocol.error_codes import raise_for_code
 from ktui.adapters.client.requests.change_result import ChangeResult
 
 NewReplicas = Mapping[str, Mapping[int, tuple[int, ...] | None]]
@@ -32,7 +32,7 @@ async def alter_reassignments(
         ],
     }
     response = await exchange(link, ApiKey.ALTER_PARTITION_REASSIGNMENTS, request)
-    check(response.error_code, response.error_message, needs="Alter on Cluster")
+    raise_for_code(response.error_code, response.error_message, needs="Alter on Cluster")
     return {
         (entry.name, part.partition_index): ChangeResult.from_entry(part)
         for entry in response.responses

@@ -10,7 +10,7 @@ from typing import Final
 from ktui import __version__
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link, VersionRange
-from ktui.adapters.client.protocol.error_codes import check
+from ktui.adapters.client.protocol.error_codes import raise_for_code
 from ktui.adapters.cluster.model import Mode
 from ktui.frozen import frozen
 
@@ -41,7 +41,7 @@ async def api_versions(link: Link) -> ApiVersions:
         "client_software_version": re.sub(r"[^a-zA-Z0-9.-]", "-", __version__).strip("-."),
     }
     response = await exchange(link, ApiKey.API_VERSIONS, request)
-    check(response.error_code)
+    raise_for_code(response.error_code)
     epoch = getattr(response, "finalized_features_epoch", -1)
     return ApiVersions(
         {key.api_key: VersionRange(key.min_version, key.max_version) for key in response.api_keys},
@@ -57,7 +57,7 @@ async def api_versions(link: Link) -> ApiVersions:
     )
 
 
-def mode_of(versions: ApiVersions) -> Mode:
+def detect_mode(versions: ApiVersions) -> Mode:
     """Return whether a node runs in ZooKeeper or KRaft mode. During a migration, a cluster has brokers of both."""
     if ApiKey.LEADER_AND_ISR in versions.ranges or ApiKey.UPDATE_METADATA in versions.ranges:
         return Mode.ZOOKEEPER

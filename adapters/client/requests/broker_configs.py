@@ -7,8 +7,8 @@ from typing import Any
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import check
-from ktui.adapters.client.requests.config_values import ConfigValue, ResourceType, config_values
+from ktui.adapters.client.protocol.error_codes import raise_for_code
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigValue, config_values
 from ktui.adapters.common.errors import ProtocolError
 
 
@@ -23,10 +23,12 @@ async def describe_broker_configs(
 
     If `broker_id` is None, return only the dynamic cluster-wide defaults, which any broker can serve.
     """
-    return config_values(await broker_entries(link, broker_id, keys, documented=include_documentation))
+    return config_values(
+        await describe_broker_config_entries(link, broker_id, keys, documented=include_documentation)
+    )
 
 
-async def broker_entries(
+async def describe_broker_config_entries(
     link: Link,
     broker_id: int | None,
     keys: Iterable[str] | None,
@@ -38,7 +40,7 @@ async def broker_entries(
     request = {
         "resources": [
             {
-                "resource_type": ResourceType.BROKER,
+                "resource_type": ConfigResourceType.BROKER,
                 "resource_name": "" if broker_id is None else str(broker_id),
                 "configuration_keys": None if keys is None else tuple(keys),
             }
@@ -50,5 +52,5 @@ async def broker_entries(
     if not response.results:
         raise ProtocolError(f"DescribeConfigs: the response does not include broker {broker_id}")
     result = response.results[0]
-    check(result.error_code, result.error_message, needs="DescribeConfigs on Cluster")
+    raise_for_code(result.error_code, result.error_message, needs="DescribeConfigs on Cluster")
     return tuple(result.configs)

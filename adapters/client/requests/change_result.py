@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ktui.adapters.client.protocol.error_codes import name_of, sentence_of
+from ktui.adapters.client.protocol.error_codes import describe_error_code, error_code_name
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -36,10 +36,10 @@ class ChangeResult:
     @property
     def code_name(self) -> str:
         """Kafka's name for the error code."""
-        return name_of(self.code)
+        return error_code_name(self.code)
 
     @property
     def reason(self) -> str:
         """The server's error message, or else a description of the code, without a full stop."""
         text = " ".join((self.message or "").split()).rstrip(".")
-        return text or sentence_of(self.code)
+        return text or describe_error_code(self.code)

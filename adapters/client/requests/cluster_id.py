@@ -9,7 +9,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
 from ktui.adapters.client.requests.metadata.header import read_header
-from ktui.adapters.client.requests.metadata.layout import layout_of
+from ktui.adapters.client.requests.metadata.layout import metadata_layout
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 
 _FIRST_VERSION_WITH_ID = 2
@@ -23,13 +23,13 @@ async def read_cluster_id(link: Link) -> str | None:
     """
     if ApiKey.METADATA not in await link.versions():
         # Imported late, because `status` sends its first request before the Metadata decoder is loaded.
-        from ktui.adapters.client.requests.describe_cluster import cluster_of_controller
+        from ktui.adapters.client.requests.describe_cluster import read_controller_cluster_id
 
-        return await cluster_of_controller(link) or None
+        return await read_controller_cluster_id(link) or None
     if not await supports(link, ApiKey.METADATA, _FIRST_VERSION_WITH_ID):
         return None
     raw = await fetch_metadata(link, [])
-    layout = layout_of(raw.version)
+    layout = metadata_layout(raw.version)
     with decoding("Metadata"):
         return read_header(WireReader(raw.data, is_flexible=layout.is_flexible), layout).cluster_id or None
 

@@ -9,7 +9,7 @@ from typing import Any, Final
 from ktui.frozen import frozen
 
 
-class ResourceType(IntEnum):
+class ConfigResourceType(IntEnum):
     """The type of resource that a config belongs to (`ConfigResource.Type`)."""
 
     TOPIC = 2
@@ -77,7 +77,7 @@ class ConfigValue:
     documentation: str | None = None
 
 
-def source_of(code: int) -> ConfigSource:
+def decode_config_source(code: int) -> ConfigSource:
     """Return the config source for a code in a response, or UNKNOWN."""
     return _SOURCES.get(code, ConfigSource.UNKNOWN)
 
@@ -88,7 +88,7 @@ def config_values(told: Iterable[Any]) -> dict[str, ConfigValue]:
         entry.name: ConfigValue(
             entry.name,
             entry.value,
-            source_of(entry.config_source),
+            decode_config_source(entry.config_source),
             entry.is_sensitive,
             entry.read_only,
             _TYPES.get(getattr(entry, "config_type", 0)),

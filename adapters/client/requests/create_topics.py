@@ -7,7 +7,7 @@ from dataclasses import field, replace
 from datetime import timedelta
 from typing import Any, Final
 
-from ktui.adapters.client.connections.codec import ApiKey, exchange, id_of
+from ktui.adapters.client.connections.codec import ApiKey, exchange, topic_id_bytes
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.frozen import frozen
@@ -71,7 +71,7 @@ def _parse_result(entry: Any, response: Any, *, validate_only: bool) -> ChangeRe
     return replace(
         ChangeResult.from_entry(entry, response),
         # For a dry run, KRaft controllers generate an ID that is never used.
-        topic_id=None if validate_only else id_of(getattr(entry, "topic_id", None)),
+        topic_id=None if validate_only else topic_id_bytes(getattr(entry, "topic_id", None)),
         partitions=partitions if partitions >= 0 else None,
         replication_factor=factor if factor >= 0 else None,
     )

@@ -7,7 +7,7 @@ from datetime import timedelta
 from typing import Any, Final
 from uuid import UUID
 
-from ktui.adapters.client.connections.codec import ApiKey, agreed_version, exchange, id_of
+from ktui.adapters.client.connections.codec import ApiKey, exchange, negotiate_version, topic_id_bytes
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import ProtocolError
@@ -17,7 +17,7 @@ _FIRST_WITH_IDS: Final = 6
 
 
 @frozen
-class OldTopic:
+class TopicToDelete:
     """A topic to delete, by ID if it has one and otherwise by name."""
 
     name: str
@@ -25,15 +25,15 @@ class OldTopic:
 
 
 async def delete_topics(
-    link: Link, topics: Sequence[OldTopic], *, timeout_s: float
+    link: Link, topics: Sequence[TopicToDelete], *, timeout_s: float
 ) -> dict[str, ChangeResult]:
     """Delete topics, and return the result for each. Per-topic errors are returned, not raised.
 
     The link must lead to the controller or, in KRaft mode, to any broker, which forwards the request. Raises
-    NotSupported if an ID is given and the server accepts only names (before Kafka 2.8).
+    NotSupportedError if an ID is given and the server accepts only names (before Kafka 2.8).
     """
     lowest = _FIRST_WITH_IDS if any(topic.id for topic in topics) else 0
-    version = await agreed_version(link, ApiKey.DELETE_TOPICS, lowest=lowest)
+    version = await negotiate_version(link, ApiKey.DELETE_TOPICS, lowest=lowest)
     request = {
         "topic_names": tuple(topic.name for topic in topics),
         "topics": [
@@ -46,9 +46,13 @@ async def delete_topics(
     return {topic.name: _find_result(topic, response) for topic in topics}
 
 
-def _find_result(topic: OldTopic, response: Any) -> ChangeResult:
+def _find_result(topic: TopicToDelete, response: Any) -> ChangeResult:
     """Return the topic's result from the response. Raises ProtocolError if it is missing."""
     for entry in response.responses:
-        if id_of(getattr(entry, "topic_id", None)) == topic.id if topic.id else entry.name == topic.name:
+        if (
+            topic_id_bytes(getattr(entry, "topic_id", None)) == topic.id
+            if topic.id
+            else entry.name == topic.name
+        ):
             return ChangeResult.from_entry(entry, response)
     raise ProtocolError(f"DeleteTopics: the response does not include topic {topic.name}")

@@ -7,13 +7,13 @@ from typing import Any
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange, supports
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.authorized_operations import AclOperation, operations_of
-from ktui.adapters.client.protocol.error_codes import check
+from ktui.adapters.client.protocol.authorized_operations import AclOperation, decode_authorized_operations
+from ktui.adapters.client.protocol.error_codes import raise_for_code
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import NotSupported
-from ktui.adapters.common.steps import in_steps
+from ktui.adapters.common.errors import NotSupportedError
+from ktui.adapters.common.steps import run_steps
 from ktui.frozen import frozen
 
 _BROKERS = 1
@@ -57,7 +57,7 @@ async def describe_cluster(link: Link, *, include_operations: bool = False) -> C
         "include_fenced_brokers": True,
     }
     response = await exchange(link, ApiKey.DESCRIBE_CLUSTER, request)
-    check(response.error_code, response.error_message)
+    raise_for_code(response.error_code, response.error_message)
     brokers = tuple(
         DescribedBroker(b.broker_id, b.host, b.port, b.rack, getattr(b, "is_fenced", False))
         for b in response.brokers
@@ -66,11 +66,11 @@ async def describe_cluster(link: Link, *, include_operations: bool = False) -> C
         response.cluster_id,
         brokers,
         tells_fenced=response.__version__ >= 2,
-        operations=operations_of(response.cluster_authorized_operations),
+        operations=decode_authorized_operations(response.cluster_authorized_operations),
     )
 
 
-async def cluster_of_controller(link: Link) -> str | None:
+async def read_controller_cluster_id(link: Link) -> str | None:
     """Return a controller's cluster ID, or None if the controller does not report it.
 
     That is the case before Kafka 3.7, and without Alter on Cluster.
@@ -101,7 +101,7 @@ async def _describe_controllers(link: Link) -> Any:
     }
     try:
         response = await exchange(link, ApiKey.DESCRIBE_CLUSTER, request)
-    except NotSupported:
+    except NotSupportedError:
         return None
     return None if response.error_code else response
 
@@ -109,7 +109,7 @@ async def _describe_controllers(link: Link) -> Any:
 async def _describe_with_metadata(link: Link, *, include_operations: bool) -> ClusterDescription:
     """Describe the cluster with a Metadata request, for brokers that lack DescribeCluster."""
     raw = await fetch_metadata(link, [], include_operations=include_operations)
-    header = (await in_steps(MetadataDecoder().decode_named(raw))).header
+    header = (await run_steps(MetadataDecoder().decode_named(raw))).header
     brokers = tuple(DescribedBroker(b.id, b.host, b.port, b.rack) for b in header.brokers)
     return ClusterDescription(
         header.cluster_id, brokers, tells_fenced=False, operations=header.cluster_operations

@@ -7,7 +7,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import refusal
+from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.common.errors import RequestError
 
 _NONE: Final = -1
@@ -39,7 +39,7 @@ async def describe_producers(
     }
     response = await exchange(link, ApiKey.DESCRIBE_PRODUCERS, request)
     return {
-        (str(topic.name), part.partition_index): refusal(
+        (str(topic.name), part.partition_index): error_for_code(
             part.error_code, part.error_message, needs=f"Read on topic {topic.name}"
         )
         if part.error_code

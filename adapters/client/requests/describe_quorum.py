@@ -7,7 +7,12 @@ from typing import Any, Final
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import ErrorCode, check, name_of, sentence_of
+from ktui.adapters.client.protocol.error_codes import (
+    ErrorCode,
+    describe_error_code,
+    error_code_name,
+    raise_for_code,
+)
 from ktui.adapters.cluster.model import Quorum, QuorumReplica
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ProtocolError, RequestError
@@ -17,11 +22,11 @@ _METADATA_PARTITION: Final = {"topic_name": "__cluster_metadata", "partitions": 
 _PERMISSION: Final = "Describe on Cluster"
 
 
-class NotQuorumLeader(RequestError):
+class NotQuorumLeaderError(RequestError):
     """The quorum has no leader, or the queried controller is not the leader. Both are temporary."""
 
     def __init__(self, code: int, leader_id: int | None, leader_epoch: int | None) -> None:
-        super().__init__(code, name_of(code), sentence_of(code))
+        super().__init__(code, error_code_name(code), describe_error_code(code))
         self.leader_id = leader_id
         self.leader_epoch = leader_epoch
 
@@ -36,7 +41,7 @@ class QuorumResponse:
 
 
 async def describe_quorum(link: Link) -> QuorumResponse:
-    """Return the state of the KRaft quorum. Raises `NotQuorumLeader` if no leader responds.
+    """Return the state of the KRaft quorum. Raises `NotQuorumLeaderError` if no leader responds.
 
     Brokers forward this request to the controller, and hold it for up to a minute while there is none.
     """
@@ -47,20 +52,20 @@ async def describe_quorum(link: Link) -> QuorumResponse:
         raise ProtocolError("DescribeQuorum: the response contains no partition")
     _raise_for_error(partition.error_code, getattr(partition, "error_message", None), partition)
     if partition.leader_id < 0:
-        raise NotQuorumLeader(ErrorCode.LEADER_NOT_AVAILABLE, None, partition.leader_epoch)
+        raise NotQuorumLeaderError(ErrorCode.LEADER_NOT_AVAILABLE, None, partition.leader_epoch)
     return QuorumResponse(*_parse_quorum(response, partition))
 
 
 def _raise_for_error(code: int, message: str | None, partition: Any) -> None:
-    """Raise `NotQuorumLeader` for a leadership error, and the usual exception for any other non-zero code."""
+    """Raise `NotQuorumLeaderError` for a leadership error, and the usual exception for any other non-zero code."""
     if code in (ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.NOT_CONTROLLER):
         is_reported = partition is not None and partition.leader_id >= 0
-        raise NotQuorumLeader(
+        raise NotQuorumLeaderError(
             code,
             partition.leader_id if is_reported else None,
             partition.leader_epoch if is_reported else None,
         )
-    check(code, message, needs=_PERMISSION, asked=ApiKey.DESCRIBE_QUORUM.title)
+    raise_for_code(code, message, needs=_PERMISSION, asked=ApiKey.DESCRIBE_QUORUM.title)
 
 
 def _parse_quorum(response: Any, partition: Any) -> tuple[Quorum, Mapping[int, Mapping[str, Address]]]:

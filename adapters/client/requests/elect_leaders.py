@@ -8,7 +8,7 @@ from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import ErrorCode, check
+from ktui.adapters.client.protocol.error_codes import ErrorCode, raise_for_code
 from ktui.adapters.client.requests.change_result import ChangeResult
 
 _PREFERRED: Final = 0
@@ -29,7 +29,7 @@ async def elect_preferred(
         "timeout": timedelta(seconds=timeout_s),
     }
     response = await exchange(link, ApiKey.ELECT_LEADERS, request)
-    check(getattr(response, "error_code", 0), needs="Alter on Cluster")
+    raise_for_code(getattr(response, "error_code", 0), needs="Alter on Cluster")
     results = {
         (entry.topic, part.partition_id): ChangeResult.from_entry(part)
         for entry in response.replica_election_results

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import refusal
+from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.requests import fetch_wire
 from ktui.adapters.client.requests.fetch_wire import FetchOptions, FetchResponse, PartitionFetch
 from ktui.adapters.common.errors import AdapterError
@@ -36,10 +36,10 @@ async def fetch(
     )
     fetched = fetch_wire.decode(version, response)
     if fetched.error:
-        raise refusal(fetched.error, needs=f"Read on topic {topic.name}")
+        raise error_for_code(fetched.error, needs=f"Read on topic {topic.name}")
     return fetched
 
 
-def needs_read(topic: str, code: int) -> AdapterError:
+def fetch_error(topic: str, code: int) -> AdapterError:
     """Return the exception for a partition's Fetch error code. An authorization error names Read on the topic."""
-    return refusal(code, needs=f"Read on topic {topic}")
+    return error_for_code(code, needs=f"Read on topic {topic}")

@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, uvarint, uvarint_bytes
-from ktui.adapters.common.errors import NotSupported
+from ktui.adapters.common.errors import NotSupportedError
 
 API_KEY: Final = 1
 LOWEST: Final = 4
@@ -84,13 +84,13 @@ class FetchResponse(NamedTuple):
 
 
 def version_for(offered: VersionRange | None, *, has_topic_id: bool) -> int:
-    """Return the highest Fetch version that both the node and ktui support. Raises NotSupported if there is none."""
+    """Return the highest Fetch version that both the node and ktui support. Raises NotSupportedError if there is none."""
     if offered is None:
-        raise NotSupported("the server does not support Fetch")
+        raise NotSupportedError("the server does not support Fetch")
     highest = HIGHEST if has_topic_id else LAST_WITH_NAMES
     version = min(offered.highest, highest)
     if version < max(offered.lowest, LOWEST):
-        raise NotSupported(
+        raise NotSupportedError(
             f"Fetch: the server supports versions {offered.lowest} to {offered.highest}, but ktui requires "
             f"{LOWEST} to {highest}"
         )

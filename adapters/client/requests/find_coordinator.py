@@ -6,7 +6,7 @@ from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import check
+from ktui.adapters.client.protocol.error_codes import raise_for_code
 from ktui.adapters.client.types import CoordinatorType
 
 _HIGHEST: Final = 4
@@ -24,5 +24,5 @@ async def find_coordinator(link: Link, group: str, key_type: CoordinatorType = C
     response = await exchange(link, ApiKey.FIND_COORDINATOR, request, lowest=lowest, highest=_HIGHEST)
     (coordinator,) = getattr(response, "coordinators", (response,))
     needs = f"Describe on {'group' if is_group else 'transactional ID'} {group}"
-    check(coordinator.error_code, getattr(coordinator, "error_message", None), needs=needs)
+    raise_for_code(coordinator.error_code, getattr(coordinator, "error_message", None), needs=needs)
     return int(coordinator.node_id)

@@ -8,7 +8,7 @@ from typing import Any, Final
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import refusal
+from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import RequestError
 
@@ -43,5 +43,5 @@ async def max_timestamps(
 def _parse_timestamp(topic: str, partition: Any) -> int | RequestError | None:
     """Return the timestamp or error in a partition's response entry, or None if it has no timestamp."""
     if partition.error_code:
-        return refusal(partition.error_code, needs=f"Describe on topic {topic}")
+        return error_for_code(partition.error_code, needs=f"Describe on topic {topic}")
     return int(partition.timestamp) if partition.offset >= 0 and partition.timestamp >= 0 else None

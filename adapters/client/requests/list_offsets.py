@@ -8,8 +8,8 @@ from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import refusal
-from ktui.adapters.client.requests.offsets.pieces import in_pieces
+from ktui.adapters.client.protocol.error_codes import error_for_code
+from ktui.adapters.client.requests.offsets.pieces import chunk_partitions
 from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import RequestError
 
@@ -51,7 +51,7 @@ async def list_offsets(
     response = await exchange(link, ApiKey.LIST_OFFSETS, request)
     return {
         topic.name: {
-            part.partition_index: refusal(part.error_code, needs=f"Describe on topic {topic.name}")
+            part.partition_index: error_for_code(part.error_code, needs=f"Describe on topic {topic.name}")
             if part.error_code
             else part.offset
             for part in topic.partitions
@@ -78,7 +78,7 @@ async def known_offsets(
 ) -> dict[tuple[str, int], int]:
     """List the offsets of any number of partitions on one leader, omitting the partitions that return an error."""
     results: dict[tuple[str, int], int] = {}
-    for piece in in_pieces(partitions, _PARTITIONS_PER_REQUEST):
+    for piece in chunk_partitions(partitions, _PARTITIONS_PER_REQUEST):
         for topic, offsets in (
             await list_offsets(link, dict(piece), at, reads_committed=reads_committed)
         ).items():

@@ -10,12 +10,17 @@ import struct
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.client.connections.codec import ApiKey, agreed_version, codec_of
+from ktui.adapters.client.connections.codec import ApiKey, get_codec, negotiate_version
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import ErrorCode, check, refusal, sentence_of
-from ktui.adapters.client.protocol.primitive_types import WireReader, after_tags, decoding
-from ktui.adapters.cluster.model import DirectoryUse
-from ktui.adapters.common.steps import StepPace, Steps, in_steps
+from ktui.adapters.client.protocol.error_codes import (
+    ErrorCode,
+    describe_error_code,
+    error_for_code,
+    raise_for_code,
+)
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, skip_tagged_fields
+from ktui.adapters.cluster.model import LogDirUsage
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.frozen import frozen
 
 _PERMISSION: Final = "Describe on Cluster"
@@ -34,7 +39,7 @@ ReplicaSizes = dict[str, dict[int, int]]
 class LogDirs:
     """One broker's log directories and replica sizes. `answer_bytes` is the size of the response."""
 
-    directories: tuple[DirectoryUse, ...]
+    directories: tuple[LogDirUsage, ...]
     replica_bytes: Mapping[str, Mapping[int, int]]
     """The sizes by topic and partition index, excluding future replicas that are moving between directories."""
     answer_bytes: int = 0
@@ -46,39 +51,39 @@ async def describe_log_dirs(link: Link, partitions: Mapping[str, Sequence[int]] 
     Raises AuthorizationError without Describe on Cluster.
     """
     api = ApiKey.DESCRIBE_LOG_DIRS
-    version = await agreed_version(link, api, lowest=1, highest=_FIRST_WITH_CORDON)
-    codec = codec_of(api, version)
+    version = await negotiate_version(link, api, lowest=1, highest=_FIRST_WITH_CORDON)
+    codec = get_codec(api, version)
     topics = None
     if partitions is not None:
         topics = [{"topic": name, "partitions": list(indexes)} for name, indexes in partitions.items()]
     data = await link.request(api, version, codec.encode({"topics": topics}), is_flexible=codec.is_flexible)
-    return await in_steps(decode_log_dirs(data, version))
+    return await run_steps(decode_log_dirs(data, version))
 
 
 def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
     """Incrementally decode a DescribeLogDirs response of version 1 to 5."""
     with decoding(ApiKey.DESCRIBE_LOG_DIRS.title):
-        pace = StepPace()
+        pace = StepTimer()
         wire = WireReader(data, is_flexible=version >= _FIRST_FLEXIBLE)
         wire.int32()
         code = wire.int16() if version >= _FIRST_WITH_ERROR else 0
-        directories: list[DirectoryUse] = []
+        directories: list[LogDirUsage] = []
         sizes: ReplicaSizes = {}
         for _ in range(wire.array_length(item_bytes=4)):
             directory = yield from _read_directory(wire, version, sizes, pace)
             directories.append(directory)
         wire.tags()
         wire.end()
-    check(code, needs=_PERMISSION, asked=ApiKey.DESCRIBE_LOG_DIRS.title)
+    raise_for_code(code, needs=_PERMISSION, asked=ApiKey.DESCRIBE_LOG_DIRS.title)
     if not directories:
         # A broker always has a directory. Before version 3, an empty list means a missing permission.
-        raise refusal(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, needs=_PERMISSION)
+        raise error_for_code(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, needs=_PERMISSION)
     return LogDirs(tuple(directories), sizes, len(data))
 
 
 def _read_directory(
-    wire: WireReader, version: int, sizes: ReplicaSizes, pace: StepPace
-) -> Steps[DirectoryUse]:
+    wire: WireReader, version: int, sizes: ReplicaSizes, pace: StepTimer
+) -> Steps[LogDirUsage]:
     """Incrementally read one log directory, and add its replicas to `sizes`."""
     code = wire.int16()
     path = wire.string()
@@ -96,9 +101,9 @@ def _read_directory(
         total, usable = wire.int64(), wire.int64()
     is_cordoned = version >= _FIRST_WITH_CORDON and wire.boolean()
     wire.tags()
-    return DirectoryUse(
+    return LogDirUsage(
         path,
-        sentence_of(code) if code else None,
+        describe_error_code(code) if code else None,
         total
         if total >= max(usable, 0)
         else None,  # The size is unknown if the usable space exceeds the total.
@@ -122,5 +127,5 @@ def _read_replica_sizes(wire: WireReader) -> dict[int, int]:
 def _read_tagged_replica(wire: WireReader) -> tuple[int, ...]:
     """Read one replica entry and skip its tagged fields."""
     row = _REPLICA.unpack(wire.take(_REPLICA.size))
-    wire.position = after_tags(wire.data, wire.position)
+    wire.position = skip_tagged_fields(wire.data, wire.position)
     return row

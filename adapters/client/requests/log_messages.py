@@ -20,21 +20,21 @@ from ktui.adapters.client.protocol.plain_messages import (
     UINT16,
     UUID,
     WireField,
-    WireKind,
     WireMessage,
-    entries,
+    WireType,
+    struct_array,
     struct_of,
 )
 
-NOBODY: Final = -1
+NO_NODE_ID: Final = -1
 """The replica ID of a client outside the quorum, and the ID of an unknown leader."""
 _LAST_WITH_REPLICA: Final = 14
-_REPLICA: Final = WireKind(
+_REPLICA: Final = WireType(
     INT32.read, lambda value, version, _: struct.pack(">i", value) if version <= _LAST_WITH_REPLICA else b""
 )
 """The replica ID field. Later versions of Fetch move it to a tagged field, which only quorum members write."""
 _LEADER: Final = struct_of(WireField("leader_id", INT32), WireField("leader_epoch", INT32))
-_NO_LEADER: Final = SimpleNamespace(leader_id=NOBODY, leader_epoch=NOBODY)
+_NO_LEADER: Final = SimpleNamespace(leader_id=NO_NODE_ID, leader_epoch=NO_NODE_ID)
 _END: Final = struct_of(WireField("epoch", INT32), WireField("end_offset", INT64))
 _SNAPSHOT: Final = struct_of(WireField("end_offset", INT64), WireField("epoch", INT32))
 _NO_POSITION: Final = SimpleNamespace(epoch=-1, end_offset=-1)
@@ -45,7 +45,7 @@ FETCH: Final = WireMessage(
     flexible_from=12,
     request=(
         WireField("cluster_id", TEXT, tag=0),
-        WireField("replica_id", _REPLICA, default=NOBODY),
+        WireField("replica_id", _REPLICA, default=NO_NODE_ID),
         WireField("max_wait", DURATION),
         WireField("min_bytes", INT32, default=1),
         WireField("max_bytes", INT32),
@@ -54,11 +54,11 @@ FETCH: Final = WireMessage(
         WireField("session_epoch", INT32, default=-1),
         WireField(
             "topics",
-            entries(
+            struct_array(
                 WireField("topic_id", UUID),
                 WireField(
                     "partitions",
-                    entries(
+                    struct_array(
                         WireField("partition", INT32, default=0),
                         WireField("current_leader_epoch", INT32),
                         WireField("fetch_offset", INT64),
@@ -70,7 +70,7 @@ FETCH: Final = WireMessage(
                 ),
             ),
         ),
-        WireField("forgotten_topics_data", entries(), default=()),
+        WireField("forgotten_topics_data", struct_array(), default=()),
         WireField("rack_id", TEXT, default=""),
     ),
     answer=(
@@ -79,11 +79,11 @@ FETCH: Final = WireMessage(
         WireField("session_id", INT32),
         WireField(
             "topics",
-            entries(
+            struct_array(
                 WireField("topic_id", UUID),
                 WireField(
                     "partitions",
-                    entries(
+                    struct_array(
                         WireField("partition_index", INT32),
                         WireField("error_code", INT16),
                         WireField("high_watermark", INT64),
@@ -94,7 +94,7 @@ FETCH: Final = WireMessage(
                         WireField("snapshot_id", _SNAPSHOT, tag=2, default=_NO_POSITION),
                         WireField(
                             "aborted_transactions",
-                            entries(WireField("producer_id", INT64), WireField("first_offset", INT64)),
+                            struct_array(WireField("producer_id", INT64), WireField("first_offset", INT64)),
                         ),
                         WireField("preferred_read_replica", INT32),
                         WireField("records", RECORDS),
@@ -104,7 +104,7 @@ FETCH: Final = WireMessage(
         ),
         WireField(
             "node_endpoints",
-            entries(*_NODE, WireField("port", INT32), WireField("rack", TEXT)),
+            struct_array(*_NODE, WireField("port", INT32), WireField("rack", TEXT)),
             since=16,
             tag=0,
             default=(),
@@ -117,15 +117,15 @@ FETCH_SNAPSHOT: Final = WireMessage(
     flexible_from=0,
     request=(
         WireField("cluster_id", TEXT, tag=0),
-        WireField("replica_id", INT32, default=NOBODY),
+        WireField("replica_id", INT32, default=NO_NODE_ID),
         WireField("max_bytes", INT32),
         WireField(
             "topics",
-            entries(
+            struct_array(
                 WireField("name", TEXT),
                 WireField(
                     "partitions",
-                    entries(
+                    struct_array(
                         WireField("partition", INT32, default=0),
                         WireField("current_leader_epoch", INT32),
                         WireField("snapshot_id", _SNAPSHOT),
@@ -140,11 +140,11 @@ FETCH_SNAPSHOT: Final = WireMessage(
         WireField("error_code", INT16),
         WireField(
             "topics",
-            entries(
+            struct_array(
                 WireField("name", TEXT),
                 WireField(
                     "partitions",
-                    entries(
+                    struct_array(
                         WireField("index", INT32),
                         WireField("error_code", INT16),
                         WireField("snapshot_id", _SNAPSHOT),
@@ -156,6 +156,8 @@ FETCH_SNAPSHOT: Final = WireMessage(
                 ),
             ),
         ),
-        WireField("node_endpoints", entries(*_NODE, WireField("port", UINT16)), since=1, tag=0, default=()),
+        WireField(
+            "node_endpoints", struct_array(*_NODE, WireField("port", UINT16)), since=1, tag=0, default=()
+        ),
     ),
 )

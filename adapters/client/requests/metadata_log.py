@@ -16,12 +16,18 @@ from typing import Any, Final
 
 from ktui.adapters.client.connections.codec import ApiKey, Fields
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import ErrorCode, check, name_of, refusal, sentence_of
+from ktui.adapters.client.protocol.error_codes import (
+    ErrorCode,
+    describe_error_code,
+    error_code_name,
+    error_for_code,
+    raise_for_code,
+)
 from ktui.adapters.client.protocol.plain_messages import WireMessage
 from ktui.adapters.client.protocol.primitive_types import decoding
 from ktui.adapters.client.requests.log_messages import FETCH, FETCH_SNAPSHOT
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import NotSupported, ProtocolError, RequestError
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError, RequestError
 from ktui.frozen import frozen
 
 PERMISSION: Final = "ClusterAction on Cluster (on the controllers' listener)"
@@ -55,19 +61,19 @@ class SnapshotId:
     epoch: int
 
 
-class LeaderMoved(RequestError):
+class LeaderMovedError(RequestError):
     """The queried node does not lead the metadata log in this epoch. `leader` is the leader that it knows of."""
 
     def __init__(self, code: int, leader: Leader) -> None:
-        super().__init__(code, name_of(code), sentence_of(code))
+        super().__init__(code, error_code_name(code), describe_error_code(code))
         self.leader = leader
 
 
-class NotALog(RequestError):
+class NotAControllerError(RequestError):
     """The metadata log was requested from a broker, but only controllers serve it."""
 
 
-class SnapshotGone(RequestError):
+class SnapshotNotFoundError(RequestError):
     """The leader no longer has the requested snapshot, because a newer one replaced it."""
 
 
@@ -109,7 +115,7 @@ async def fetch_log(
 ) -> FetchedLog:
     """Fetch the metadata log from an offset, waiting up to `wait_s` for new records.
 
-    Raises `LeaderMoved`, AuthorizationError, or RequestError (INCONSISTENT_CLUSTER_ID for another cluster).
+    Raises `LeaderMovedError`, AuthorizationError, or RequestError (INCONSISTENT_CLUSTER_ID for another cluster).
     """
     partition = {
         "current_leader_epoch": leader_epoch,
@@ -125,7 +131,7 @@ async def fetch_log(
         "topics": [{"topic_id": _TOPIC, "partitions": [partition]}],
     }
     response = await _exchange(link, ApiKey.FETCH, FETCH, request)
-    check(response.error_code, needs=PERMISSION)
+    raise_for_code(response.error_code, needs=PERMISSION)
     result = _first_partition(response.topics, "Fetch")
     leader = _parse_leader(result, response)
     _check_partition(result.error_code, leader)
@@ -148,7 +154,7 @@ async def known_leader(link: Link, *, cluster_id: str | None) -> Leader:
         result = await fetch_log(
             link, 0, last_epoch=0, leader_epoch=0, high_watermark=-1, cluster_id=cluster_id, wait_s=0
         )
-    except LeaderMoved as moved:
+    except LeaderMovedError as moved:
         return moved.leader
     return result.leader
 
@@ -156,7 +162,7 @@ async def known_leader(link: Link, *, cluster_id: str | None) -> Leader:
 async def fetch_snapshot(
     link: Link, snapshot: SnapshotId, position: int, *, leader_epoch: int, cluster_id: str | None
 ) -> SnapshotSlice:
-    """Fetch a snapshot's bytes from a position. Raises `LeaderMoved`, `SnapshotGone` or AuthorizationError."""
+    """Fetch a snapshot's bytes from a position. Raises `LeaderMovedError`, `SnapshotNotFoundError` or AuthorizationError."""
     partition = {
         "current_leader_epoch": leader_epoch,
         "snapshot_id": {"end_offset": snapshot.end_offset, "epoch": snapshot.epoch},
@@ -168,23 +174,23 @@ async def fetch_snapshot(
         "topics": [{"name": _TOPIC_NAME, "partitions": [partition]}],
     }
     response = await _exchange(link, ApiKey.FETCH_SNAPSHOT, FETCH_SNAPSHOT, request)
-    check(response.error_code, needs=PERMISSION)
+    raise_for_code(response.error_code, needs=PERMISSION)
     result = _first_partition(response.topics, "FetchSnapshot")
     code = result.error_code
     if code in (ErrorCode.SNAPSHOT_NOT_FOUND, ErrorCode.POSITION_OUT_OF_RANGE):
-        raise SnapshotGone(code, name_of(code), sentence_of(code))
+        raise SnapshotNotFoundError(code, error_code_name(code), describe_error_code(code))
     _check_partition(code, _parse_leader(result, response))
     return SnapshotSlice(result.size, result.position, result.records)
 
 
 async def _exchange(link: Link, api: ApiKey, message: WireMessage, values: Fields) -> Any:
-    """Send a request at the highest common version, and return the decoded response. Raises NotSupported."""
+    """Send a request at the highest common version, and return the decoded response. Raises NotSupportedError."""
     offered = (await link.versions()).get(api)
     common = [
         version for version in message.versions if offered and offered.lowest <= version <= offered.highest
     ]
     if not common:
-        raise NotSupported(f"the server does not support the required version of {api.title}")
+        raise NotSupportedError(f"the server does not support the required version of {api.title}")
     version = common[-1]
     response = await link.request(api, version, message.encode(version, values), is_flexible=True)
     with decoding(api.title):
@@ -211,13 +217,13 @@ def _parse_leader(result: Any, response: Any) -> Leader:
 def _check_partition(code: int, leader: Leader) -> None:
     """Raise the exception for a partition's error code, unless the code is 0."""
     if code in _LEADER_MOVED_CODES:
-        raise LeaderMoved(code, leader)
+        raise LeaderMovedError(code, leader)
     if code in _NOT_A_CONTROLLER_CODES:
-        raise NotALog(
-            code, name_of(code), "this node is a broker, and only controllers serve the metadata log"
+        raise NotAControllerError(
+            code, error_code_name(code), "this node is a broker, and only controllers serve the metadata log"
         )
     if code:
-        raise refusal(code, needs=PERMISSION)
+        raise error_for_code(code, needs=PERMISSION)
 
 
 def _parse_snapshot_id(result: Any) -> SnapshotId | None:

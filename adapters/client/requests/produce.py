@@ -13,9 +13,14 @@ from typing import Any, Final, NamedTuple
 from ktui.adapters.client.batches.builder import ProducerId
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import ErrorCode, is_retriable, refusal, sentence_of
+from ktui.adapters.client.protocol.error_codes import (
+    ErrorCode,
+    describe_error_code,
+    error_for_code,
+    is_retriable,
+)
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.errors import NotSupported, RequestError
+from ktui.adapters.common.errors import NotSupportedError, RequestError
 
 _HIGHEST: Final = 2
 _LOWEST_PRODUCE: Final = 3
@@ -66,12 +71,12 @@ async def is_authorized_for(link: Link, transactional_id: str) -> bool:
     request = {"transactional_id": transactional_id, "transaction_timeout": timedelta(0)}
     try:
         code = (await exchange(link, ApiKey.INIT_PRODUCER_ID, request, highest=_HIGHEST)).error_code
-    except NotSupported:
+    except NotSupportedError:
         return False
     if code == ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
         return False
     if code and code != ErrorCode.INVALID_TRANSACTION_TIMEOUT and not is_retriable(code):
-        raise refusal(code)
+        raise error_for_code(code)
     return True
 
 
@@ -158,14 +163,14 @@ def _raise_for_error(code: int, transactional_id: str | None, topic: str | None 
 def producer_error(code: int, transactional_id: str | None, topic: str | None) -> RequestError:
     """Return the exception for an error code in the response to a produce or transaction request."""
     if code in _FENCED and transactional_id is not None:
-        return refusal(
+        return error_for_code(
             code,
             f"another producer took over transactional ID {transactional_id}, or the transaction timed out",
         )
     if code == ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
-        return refusal(code, needs=f"Write on transactional ID {transactional_id}")
+        return error_for_code(code, needs=f"Write on transactional ID {transactional_id}")
     needs = "Write on a topic" if topic is None else f"Write on topic {topic}"
     if code == ErrorCode.CLUSTER_AUTHORIZATION_FAILED:
         needs += " (before Kafka 2.8, also IdempotentWrite on the cluster)"
-    reason = _REASONS.get(code) or sentence_of(code)
-    return refusal(code, reason if topic is None else f"{topic}: {reason}", needs=needs)
+    reason = _REASONS.get(code) or describe_error_code(code)
+    return error_for_code(code, reason if topic is None else f"{topic}: {reason}", needs=needs)

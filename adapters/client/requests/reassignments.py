@@ -6,7 +6,7 @@ from datetime import timedelta
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import check
+from ktui.adapters.client.protocol.error_codes import raise_for_code
 from ktui.frozen import frozen
 
 
@@ -27,7 +27,7 @@ async def list_reassignments(link: Link, *, timeout_s: float = 10.0) -> dict[str
     """
     request = {"timeout": timedelta(seconds=timeout_s), "topics": None}
     response = await exchange(link, ApiKey.LIST_PARTITION_REASSIGNMENTS, request)
-    check(
+    raise_for_code(
         response.error_code,
         response.error_message,
         needs="Describe on Cluster",

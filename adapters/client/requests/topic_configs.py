@@ -8,16 +8,16 @@ from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import refusal
-from ktui.adapters.client.requests.config_values import ConfigValue, ResourceType, config_values
+from ktui.adapters.client.protocol.error_codes import error_for_code
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigValue, config_values
 from ktui.adapters.common.errors import ProtocolError, RequestError
 
-BATCH: Final = 1000
+TOPICS_PER_REQUEST: Final = 1000
 """The maximum topics per request, because a response is decoded without yielding to the event loop."""
 
 
 async def describe_topic_configs(
-    link: Link, names: Sequence[str], keys: Sequence[str], *, batch: int = BATCH
+    link: Link, names: Sequence[str], keys: Sequence[str], *, batch: int = TOPICS_PER_REQUEST
 ) -> dict[str, Mapping[str, ConfigValue] | RequestError]:
     """Return each topic's effective values for these keys, or its error if it is missing or not authorized."""
     configs: dict[str, Mapping[str, ConfigValue] | RequestError] = {}
@@ -48,7 +48,7 @@ async def _describe_batch(
     wanted = None if keys is None else tuple(keys)
     request = {
         "resources": [
-            {"resource_type": ResourceType.TOPIC, "resource_name": name, "configuration_keys": wanted}
+            {"resource_type": ConfigResourceType.TOPIC, "resource_name": name, "configuration_keys": wanted}
             for name in names
         ],
         "include_synonyms": False,
@@ -56,7 +56,7 @@ async def _describe_batch(
     }
     response = await exchange(link, ApiKey.DESCRIBE_CONFIGS, request)
     return {
-        result.resource_name: refusal(
+        result.resource_name: error_for_code(
             result.error_code, result.error_message, needs=f"DescribeConfigs on topic {result.resource_name}"
         )
         if result.error_code

@@ -7,12 +7,12 @@ from typing import Any, Final
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.authorized_operations import AclOperation, operations_of
-from ktui.adapters.client.protocol.error_codes import check
+from ktui.adapters.client.protocol.authorized_operations import AclOperation, decode_authorized_operations
+from ktui.adapters.client.protocol.error_codes import raise_for_code
 from ktui.adapters.common.errors import ProtocolError
 from ktui.frozen import frozen
 
-PAGE: Final = 2000
+PARTITIONS_PER_PAGE: Final = 2000
 """The number of partitions per response, which is the brokers' default max.request.partition.size.limit."""
 
 
@@ -57,13 +57,17 @@ async def describe_topic_partitions(link: Link, name: str) -> TopicPartitions:
     rows: dict[int, ElrPartition] = {}
     cursor: dict[str, object] | None = None
     while True:
-        request = {"topics": [{"name": name}], "response_partition_limit": PAGE, "cursor": cursor}
+        request = {
+            "topics": [{"name": name}],
+            "response_partition_limit": PARTITIONS_PER_PAGE,
+            "cursor": cursor,
+        }
         response = await exchange(link, ApiKey.DESCRIBE_TOPIC_PARTITIONS, request)
         topic = next((entry for entry in response.topics if entry.name == name), None)
         if topic is None:
             raise ProtocolError(f"DescribeTopicPartitions: the response does not include topic {name}")
         api_name = ApiKey.DESCRIBE_TOPIC_PARTITIONS.title
-        check(topic.error_code, needs=f"Describe on topic {name}", asked=api_name)
+        raise_for_code(topic.error_code, needs=f"Describe on topic {name}", asked=api_name)
         before = len(rows)
         rows |= {part.partition_index: _parse_partition(part) for part in topic.partitions}
         next_cursor = response.next_cursor
@@ -75,18 +79,18 @@ async def describe_topic_partitions(link: Link, name: str) -> TopicPartitions:
         topic.topic_id if any(topic.topic_id) else None,
         topic.is_internal,
         tuple(rows[index] for index in sorted(rows)),
-        operations_of(topic.topic_authorized_operations),
+        decode_authorized_operations(topic.topic_authorized_operations),
     )
 
 
-async def describe_partitions_of(link: Link, names: Sequence[str]) -> dict[str, list[ElrPartition]]:
+async def describe_partitions_by_topic(link: Link, names: Sequence[str]) -> dict[str, list[ElrPartition]]:
     """Describe several topics, page by page. A topic that is missing or may not be described has no partitions."""
     partitions: dict[str, list[ElrPartition]] = {}
     start: tuple[str, int] | None = None
     while True:
         cursor = None if start is None else {"topic_name": start[0], "partition_index": start[1]}
         topics = [{"name": name} for name in names]
-        request = {"topics": topics, "response_partition_limit": PAGE, "cursor": cursor}
+        request = {"topics": topics, "response_partition_limit": PARTITIONS_PER_PAGE, "cursor": cursor}
         response = await exchange(link, ApiKey.DESCRIBE_TOPIC_PARTITIONS, request)
         for topic in response.topics:
             partitions.setdefault(topic.name, []).extend(map(_parse_partition, topic.partitions))

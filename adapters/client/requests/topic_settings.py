@@ -12,11 +12,11 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import refusal
+from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, uvarint, uvarint_bytes
 from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import NotSupported, RequestError
+from ktui.adapters.common.errors import NotSupportedError, RequestError
 
 API_KEY: Final = 32
 LOWEST: Final = 1
@@ -43,7 +43,7 @@ async def fetch_topic_settings(
     offered = (await link.versions()).get(API_KEY)
     version = 0 if offered is None else min(HIGHEST, offered.highest)
     if offered is None or version < max(LOWEST, offered.lowest):
-        raise NotSupported(f"the server does not support DescribeConfigs versions {LOWEST} to {HIGHEST}")
+        raise NotSupportedError(f"the server does not support DescribeConfigs versions {LOWEST} to {HIGHEST}")
     body = encode_request(version, names, keys)
     response = await link.request(API_KEY, version, body, is_flexible=version >= _FLEXIBLE_FROM)
     # let a task that waits for the connection send its request before decoding starts
@@ -123,7 +123,9 @@ class _SettingsDecoder:
         texts = dict(self._read_config() for _ in range(wire.array_length(item_bytes=5)))
         wire.tags()
         if code:
-            self._response.refusals[name] = refusal(code, message, needs=f"DescribeConfigs on topic {name}")
+            self._response.refusals[name] = error_for_code(
+                code, message, needs=f"DescribeConfigs on topic {name}"
+            )
             return
         settings = topic_settings({key: text for key, text in texts.items() if text is not None})
         self._response.settings[name] = settings

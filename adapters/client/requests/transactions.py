@@ -8,7 +8,7 @@ from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import ErrorCode, check
+from ktui.adapters.client.protocol.error_codes import ErrorCode, raise_for_code
 from ktui.frozen import frozen
 
 _MESSAGES: Final[dict[int, str]] = {
@@ -40,7 +40,7 @@ class Transaction:
     """The partitions that still await a marker. Kafka omits topics that the principal may not describe."""
 
 
-async def transactions_of(links: Iterable[Link], producers: Collection[int]) -> dict[int, Transaction]:
+async def find_transactions(links: Iterable[Link], producers: Collection[int]) -> dict[int, Transaction]:
     """Return the transactions that these brokers coordinate, by producer ID. Raises AdapterError if any fails."""
 
     async def describe(link: Link) -> tuple[Transaction, ...]:
@@ -105,4 +105,4 @@ async def may_describe(link: Link, ids: Sequence[str]) -> bool:
 
 def _raise_for_error(code: int) -> None:
     """Raise the exception for a transaction coordinator's error code, unless the code is 0."""
-    check(code, _MESSAGES.get(code), needs=_NEEDS)
+    raise_for_code(code, _MESSAGES.get(code), needs=_NEEDS)

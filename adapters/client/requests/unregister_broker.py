@@ -8,5 +8,5 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 
 
 async def unregister_broker(link: Link, broker_id: int) -> ChangeResult:
-    """Unregister a broker. Raises NotSupported in ZooKeeper mode."""
+    """Unregister a broker. Raises NotSupportedError in ZooKeeper mode."""
     return ChangeResult.from_entry(await exchange(link, ApiKey.UNREGISTER_BROKER, {"broker_id": broker_id}))

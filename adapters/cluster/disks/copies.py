@@ -7,11 +7,11 @@ from dataclasses import dataclass, field
 from typing import Final, TypeAlias
 
 from ktui.adapters.cluster.partitions import Column, column
-from ktui.adapters.cluster.replica_sets import replicas_of
+from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic, TopicMap
 
-STUCK_S: Final = 600.0
-SILENT_S: Final = 300.0
+STALLED_AFTER_S: Final = 600.0
+MAX_REPORT_AGE_S: Final = 300.0
 """The age after which a broker's reported sizes count as unknown."""
 
 ReplicaBytes: TypeAlias = Mapping[int, Mapping[str, Mapping[int, int]]]
@@ -19,7 +19,7 @@ ReplicaBytes: TypeAlias = Mapping[int, Mapping[str, Mapping[int, int]]]
 
 
 @dataclass(slots=True)
-class MoveProgress:
+class ReassignmentProgressTracker:
     """A tracker of when the new replicas of each reassigning topic last changed in size."""
 
     _seen: dict[str, tuple[tuple[int, ...], float]] = field(default_factory=dict)
@@ -30,20 +30,20 @@ class MoveProgress:
         their last progress.
         """
         now = max(told_at.values(), default=0.0)
-        recent = (broker for broker, timestamp in told_at.items() if now - timestamp <= SILENT_S)
+        recent = (broker for broker, timestamp in told_at.items() if now - timestamp <= MAX_REPORT_AGE_S)
         # Brokers that are only queried for their volumes report no replicas.
         reported = {broker: sizes[broker] for broker in recent if sizes[broker]}
         seen: dict[str, tuple[tuple[int, ...], float]] = {}
-        for topic in moving_topics(topics):
+        for topic in reassigning_topics(topics):
             progress = _catching_up_sizes(topic, reported)
             before = self._seen.get(topic.name)
             if progress:
                 seen[topic.name] = before if before is not None and before[0] == progress else (progress, now)
         self._seen = seen
-        return {name: since for name, (_, since) in seen.items() if now - since >= STUCK_S}
+        return {name: since for name, (_, since) in seen.items() if now - since >= STALLED_AFTER_S}
 
 
-def moving_topics(topics: TopicMap) -> Iterator[Topic]:
+def reassigning_topics(topics: TopicMap) -> Iterator[Topic]:
     """Yield the topics that have a reassignment in progress."""
     for chunk in topics.chunks:
         if chunk.health.moving:
@@ -60,7 +60,7 @@ def _catching_up_sizes(topic: Topic, sizes: ReplicaBytes) -> tuple[int, ...]:
         number
         for index in topic.moving
         if index < len(replicas)
-        for broker in replicas_of(replicas[index])
-        if broker in sizes and broker not in replicas_of(isr[index])
+        for broker in lookup_replicas(replicas[index])
+        if broker in sizes and broker not in lookup_replicas(isr[index])
         for number in (index, broker, sizes[broker].get(topic.name, {}).get(index, 0))
     )

@@ -7,18 +7,18 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from ktui.adapters.cluster.model import DirectoryUse
+from ktui.adapters.cluster.model import LogDirUsage
 from ktui.aliases import method_aliases
 
-SOON_S: Final = 86_400.0
+FORECAST_HORIZON_S: Final = 86_400.0
 """The forecast horizon. A disk that fills up later than this is not reported."""
 WINDOW_S: Final = 3_600.0
-LEAST_S: Final = 1_200.0
+MIN_HISTORY_S: Final = 1_200.0
 """The minimum history for a forecast, because segments are written and deleted in bursts."""
-STEP_S: Final = 300.0
+SAMPLE_INTERVAL_S: Final = 300.0
 _HOUR_S: Final = 3_600.0
 
-Looks = deque[tuple[float, int]]
+FreeSpaceSamples = deque[tuple[float, int]]
 """The samples of one directory, as pairs of timestamp and free bytes."""
 
 
@@ -27,10 +27,10 @@ Looks = deque[tuple[float, int]]
 class DiskGrowth:
     """A history of the free space in each log directory, used to predict when it will be full."""
 
-    _samples: dict[int, dict[str, Looks]] = field(default_factory=dict)
+    _samples: dict[int, dict[str, FreeSpaceSamples]] = field(default_factory=dict)
     """The samples by broker and path, about a dozen for each at most."""
 
-    def forecast(self, broker: int, told: Sequence[DirectoryUse], at: float) -> tuple[DirectoryUse, ...]:
+    def forecast(self, broker: int, told: Sequence[LogDirUsage], at: float) -> tuple[LogDirUsage, ...]:
         """Record a broker's free space, and return its directories with `full_in_s` estimated.
 
         A reported estimate is kept until there is enough history.
@@ -41,26 +41,28 @@ class DiskGrowth:
         }
         return tuple(self._forecast_directory(directory, by_path[directory.path], at) for directory in told)
 
-    def _forecast_directory(self, directory: DirectoryUse, samples: Looks, now: float) -> DirectoryUse:
+    def _forecast_directory(
+        self, directory: LogDirUsage, samples: FreeSpaceSamples, now: float
+    ) -> LogDirUsage:
         """Add a sample if one is due, and return the directory with `full_in_s` estimated once history allows."""
         free = directory.usable_bytes
         if free is None:
             return directory
         if samples and samples[-1][0] > now:
             samples.clear()  # the clock was set back, or a recording was rewound
-        if not samples or now - samples[-1][0] >= STEP_S:
+        if not samples or now - samples[-1][0] >= SAMPLE_INTERVAL_S:
             samples.append((now, free))
         while len(samples) > 1 and samples[1][0] <= now - WINDOW_S:
             samples.popleft()
         start = max(samples[0][0], now - WINDOW_S)
         return (
             directory
-            if now - start < LEAST_S
+            if now - start < MIN_HISTORY_S
             else replace(directory, full_in_s=_seconds_until_full(samples, start, now, free))
         )
 
 
-def _seconds_until_full(samples: Looks, start: float, now: float, free: int) -> float | None:
+def _seconds_until_full(samples: FreeSpaceSamples, start: float, now: float, free: int) -> float | None:
     """Return the seconds until the disk is full, rounded to whole hours, or None if that is beyond the horizon.
 
     The estimate uses the half of the window in which usage grew more slowly.
@@ -68,11 +70,11 @@ def _seconds_until_full(samples: Looks, start: float, now: float, free: int) -> 
     half_s = (now - start) / 2
     first, middle = _free_bytes_at(samples, start), _free_bytes_at(samples, start + half_s)
     bytes_per_s = min(first - middle, middle - free) / half_s
-    if bytes_per_s <= 0 or free / bytes_per_s >= SOON_S:
+    if bytes_per_s <= 0 or free / bytes_per_s >= FORECAST_HORIZON_S:
         return None
     return max(1.0, free / bytes_per_s // _HOUR_S) * _HOUR_S
 
 
-def _free_bytes_at(samples: Looks, timestamp: float) -> int:
+def _free_bytes_at(samples: FreeSpaceSamples, timestamp: float) -> int:
     """Return the free bytes in the last sample at or before the timestamp, or in the first sample if there is none."""
     return next((free for seen_at, free in reversed(samples) if seen_at <= timestamp), samples[0][1])

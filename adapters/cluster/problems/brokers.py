@@ -15,17 +15,30 @@ from ktui.adapters.cluster.model import (
     Broker,
     BrokerState,
     ClusterSnapshot,
-    Fault,
     Mode,
+    ReadFailure,
 )
-from ktui.adapters.cluster.problems.lacking import Lack, Lacks, lacks_of, only_topic_with
+from ktui.adapters.cluster.problems.lacking import (
+    DeficitCounts,
+    ReplicaDeficit,
+    count_deficits,
+    only_topic_with,
+)
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity, key_of
+from ktui.adapters.problems.model import (
+    Problem,
+    ProblemImpact,
+    ProblemKind,
+    ProblemSubject,
+    Severity,
+    SuggestedAction,
+    problem_key,
+)
 
-AWAY: Final = {
-    BrokerState.MISSING: Kind.BROKER_MISSING,
-    BrokerState.FENCED: Kind.BROKER_FENCED,
+DOWN_BROKER_KINDS: Final = {
+    BrokerState.MISSING: ProblemKind.BROKER_MISSING,
+    BrokerState.FENCED: ProblemKind.BROKER_FENCED,
 }
 """The problem kind for each state of a down broker.
 
@@ -41,10 +54,10 @@ _ALL_STALE_WARNING: Final = (
     "every start order risks electing a stale replica; set unclean.leader.election.enable=false to avoid "
     "losing records"
 )
-UNREACHABLE: Final = key_of(Kind.CLUSTER_UNREACHABLE, About())
+CLUSTER_UNREACHABLE_KEY: Final = problem_key(ProblemKind.CLUSTER_UNREACHABLE, ProblemSubject())
 
 
-def unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+def check_cluster_unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem if no broker responds, so that nothing can be read or written from this machine."""
     if (fault := snapshot.listener_fault) is not None:
         yield _unreachable_listeners_problem(snapshot, fault)
@@ -58,11 +71,19 @@ def unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         broker.state is not BrokerState.MISSING for broker in snapshot.brokers
     ):
         return  # with no address to query, the registrations show whether any broker is up
-    effect = Effect(offline=snapshot.topics.partition_count, count=len(snapshot.brokers) or None)
-    yield Problem(Kind.CLUSTER_UNREACHABLE, About(), Severity.RED, since, effect, Act.START, reason)
+    effect = ProblemImpact(offline=snapshot.topics.partition_count, count=len(snapshot.brokers) or None)
+    yield Problem(
+        ProblemKind.CLUSTER_UNREACHABLE,
+        ProblemSubject(),
+        Severity.RED,
+        since,
+        effect,
+        SuggestedAction.START,
+        reason,
+    )
 
 
-def _unreachable_listeners_problem(snapshot: ClusterSnapshot, fault: Fault) -> Problem:
+def _unreachable_listeners_problem(snapshot: ClusterSnapshot, fault: ReadFailure) -> Problem:
     """Return the problem for unreachable advertised listeners.
 
     The cluster may still serve other clients, so no partition is counted as offline.
@@ -71,25 +92,29 @@ def _unreachable_listeners_problem(snapshot: ClusterSnapshot, fault: Fault) -> P
     addresses = (
         str(Address(broker.host, broker.port)) for broker in up if broker.host and broker.port is not None
     )
-    about = About(advertised=next(addresses, None))
+    about = ProblemSubject(advertised=next(addresses, None))
     return Problem(
-        Kind.CLUSTER_UNREACHABLE, about, Severity.RED, next=Act.CHECK_LISTENERS, reason=fault.reason
+        ProblemKind.CLUSTER_UNREACHABLE,
+        about,
+        Severity.RED,
+        next=SuggestedAction.CHECK_LISTENERS,
+        reason=fault.reason,
     )
 
 
-def mismatched(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+def check_cluster_mismatch(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem for each bootstrap or advertised address that leads to another cluster."""
     for fault in snapshot.faults:
         if fault.what == CLUSTER_MISMATCH:
-            about, reason = About(place=fault.where), f"{fault.where} {fault.reason}"
-            yield Problem(Kind.CLUSTER_MISMATCH, about, Severity.RED, fault.since, reason=reason)
+            about, reason = ProblemSubject(place=fault.where), f"{fault.where} {fault.reason}"
+            yield Problem(ProblemKind.CLUSTER_MISMATCH, about, Severity.RED, fault.since, reason=reason)
 
 
-def away(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem for each missing or fenced broker, with its effect on partitions and a safe start order."""
-    down = [broker for broker in snapshot.brokers if broker.state in AWAY]
+    down = [broker for broker in snapshot.brokers if broker.state in DOWN_BROKER_KINDS]
     deficits = (
-        _deficits_by_broker(lacks_of(snapshot.topics), frozenset(broker.id for broker in down))
+        _deficits_by_broker(count_deficits(snapshot.topics), frozenset(broker.id for broker in down))
         if down
         else {}
     )
@@ -98,31 +123,41 @@ def away(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     }
     for broker in down:
         affected = deficits[broker.id]
-        effect = replace(effect_of(affected), topic=_only_unavailable_topic(snapshot.topics, affected))
-        severity, action = Severity.AMBER, Act.START if broker.state is BrokerState.MISSING else Act.LOOK
+        effect = replace(
+            summarize_deficits(affected), topic=_only_unavailable_topic(snapshot.topics, affected)
+        )
+        severity, action = (
+            Severity.AMBER,
+            SuggestedAction.START if broker.state is BrokerState.MISSING else SuggestedAction.LOOK,
+        )
         if effect.offline or effect.refuse_writes:
             severity = Severity.RED
         elif _is_drained(snapshot, broker.id):
             # ZooKeeper removes a broker's registration automatically.
-            severity, action = Severity.NOTE, action if snapshot.mode is Mode.ZOOKEEPER else Act.UNREGISTER
-        first = order[broker.id] if action is Act.START else None
+            severity, action = (
+                Severity.NOTE,
+                action if snapshot.mode is Mode.ZOOKEEPER else SuggestedAction.UNREGISTER,
+            )
+        first = order[broker.id] if action is SuggestedAction.START else None
         reason = None if first is None else _STALE_WARNING if first else _MAYBE_STALE_WARNING
         if first and _has_start_order_cycle(broker.id, order):
             first, reason = (), _ALL_STALE_WARNING
         yield Problem(
-            AWAY[broker.state],
-            About(broker=broker.id),
+            DOWN_BROKER_KINDS[broker.state],
+            ProblemSubject(broker=broker.id),
             severity,
             broker.since,
             effect,
             action,
             reason,
-            may_follow_from=(UNREACHABLE,),
+            may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
             start_first=first,
         )
 
 
-def _brokers_to_start_first(broker: int, affected: Lacks, down: Collection[int]) -> tuple[int, ...] | None:
+def _brokers_to_start_first(
+    broker: int, affected: DeficitCounts, down: Collection[int]
+) -> tuple[int, ...] | None:
     """Return the down brokers that have newer data than this broker for its offline partitions.
 
     The result is None if starting this broker cannot lose records, and empty if it is unknown which replica was
@@ -156,32 +191,36 @@ def _is_drained(snapshot: ClusterSnapshot, broker: int) -> bool:
     return knows_all and bool(snapshot.shares) and broker not in snapshot.shares
 
 
-def keys_of_away(brokers: Collection[Broker], among: Collection[int]) -> tuple[str, ...]:
+def down_broker_keys(brokers: Collection[Broker], among: Collection[int]) -> tuple[str, ...]:
     """Return the keys of the problems that could explain a failure on the brokers in `among`.
 
     The first key is that of an unreachable cluster. One follows for each of these brokers that is down.
     """
-    kinds = {broker.id: AWAY.get(broker.state) for broker in brokers}
+    kinds = {broker.id: DOWN_BROKER_KINDS.get(broker.state) for broker in brokers}
     candidates = ((kinds.get(broker), broker) for broker in among)
     return (
-        UNREACHABLE,
-        *(key_of(kind, About(broker=broker)) for kind, broker in candidates if kind is not None),
+        CLUSTER_UNREACHABLE_KEY,
+        *(
+            problem_key(kind, ProblemSubject(broker=broker))
+            for kind, broker in candidates
+            if kind is not None
+        ),
     )
 
 
-def _deficits_by_broker(deficits: Lacks, down: frozenset[int]) -> Mapping[int, Lacks]:
+def _deficits_by_broker(deficits: DeficitCounts, down: frozenset[int]) -> Mapping[int, DeficitCounts]:
     """Group the replica deficits by each down broker that is out of sync in them.
 
     There are thousands of distinct deficits if a third of a large cluster is down.
     """
-    found: dict[int, dict[Lack, int]] = {broker: {} for broker in down}
+    found: dict[int, dict[ReplicaDeficit, int]] = {broker: {} for broker in down}
     for deficit, count in deficits.items():
         for broker in down.intersection(deficit.out):
             found[broker][deficit] = count
     return found
 
 
-def _only_unavailable_topic(topics: TopicMap, affected: Lacks) -> str | None:
+def _only_unavailable_topic(topics: TopicMap, affected: DeficitCounts) -> str | None:
     """Return the one topic that these deficits leave offline or, if none is offline, under min ISR.
 
     The result is None if there is no such topic or more than one.
@@ -192,12 +231,12 @@ def _only_unavailable_topic(topics: TopicMap, affected: Lacks) -> str | None:
     return None
 
 
-def effect_of(lacks: Lacks) -> Effect:
-    """Return an `Effect` that counts the affected partitions by consequence, such as offline or rejecting writes."""
+def summarize_deficits(lacks: DeficitCounts) -> ProblemImpact:
+    """Return an `ProblemImpact` that counts the affected partitions by consequence, such as offline or rejecting writes."""
     counts: Counter[str] = Counter()
     for deficit, count in lacks.items():
         counts[_effect_field(deficit)] += count
-    return Effect(
+    return ProblemImpact(
         offline=counts["offline"],
         refuse_writes=counts["refuse_writes"],
         one_from_refusing=counts["one_from_refusing"],
@@ -206,8 +245,8 @@ def effect_of(lacks: Lacks) -> Effect:
     )
 
 
-def _effect_field(deficit: Lack) -> str:
-    """Return the name of the `Effect` field that counts partitions with this deficit."""
+def _effect_field(deficit: ReplicaDeficit) -> str:
+    """Return the name of the `ProblemImpact` field that counts partitions with this deficit."""
     if deficit.which is PartitionClass.OFFLINE:
         return "offline"
     if deficit.which is PartitionClass.UNDER_MIN_ISR:

@@ -8,24 +8,32 @@ from typing import Final
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import (
     NO_ZOOKEEPER,
-    ZOOKEEPER_IS_SILENT,
-    AskedController,
+    ZOOKEEPER_NOT_RESPONDING,
     ClusterSnapshot,
+    ControllerProbe,
     Mode,
     QuorumReplica,
 )
-from ktui.adapters.cluster.problems.brokers import UNREACHABLE, keys_of_away
-from ktui.adapters.cluster.problems.quorum_lag import behind, has_log
-from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity, key_of
+from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, down_broker_keys
+from ktui.adapters.cluster.problems.quorum_lag import has_current_log, lagging_voters
+from ktui.adapters.problems.model import (
+    Problem,
+    ProblemImpact,
+    ProblemKind,
+    ProblemSubject,
+    Severity,
+    SuggestedAction,
+    problem_key,
+)
 
-NO_CONTROLLER: Final = key_of(Kind.NO_CONTROLLER, About())
-ZOOKEEPER: Final = key_of(Kind.ZOOKEEPER_UNREACHABLE, About())
+NO_CONTROLLER_KEY: Final = problem_key(ProblemKind.NO_CONTROLLER, ProblemSubject())
+ZOOKEEPER_UNREACHABLE_KEY: Final = problem_key(ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemSubject())
 
 _RECORDED_PREFIX: Final = "ZooKeeper does not answer; "
-"""The wording of `ZOOKEEPER_IS_SILENT` in older recordings."""
+"""The wording of `ZOOKEEPER_NOT_RESPONDING` in older recordings."""
 
 
-def controllers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+def check_controllers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield the problems with ZooKeeper, the active controller and the voters of the KRaft quorum."""
     if snapshot.mode is not Mode.KRAFT:
         yield from _check_zookeeper(snapshot)
@@ -33,11 +41,13 @@ def controllers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         yield from _check_voters(snapshot)
     elif snapshot.mode is Mode.ZOOKEEPER:
         reason = snapshot.controller_reason
-        causes = (ZOOKEEPER, UNREACHABLE)
-        yield Problem(Kind.NO_CONTROLLER, About(), Severity.RED, reason=reason, may_follow_from=causes)
+        causes = (ZOOKEEPER_UNREACHABLE_KEY, CLUSTER_UNREACHABLE_KEY)
+        yield Problem(
+            ProblemKind.NO_CONTROLLER, ProblemSubject(), Severity.RED, reason=reason, may_follow_from=causes
+        )
     else:
         yield _no_leader_problem(snapshot)
-        for probe in silent(snapshot.controllers):
+        for probe in unresponsive_controllers(snapshot.controllers):
             yield _missing_controller_problem(snapshot, probe)
 
 
@@ -47,29 +57,29 @@ def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     for fault in snapshot.faults:
         if (fault.what, fault.where) == NO_ZOOKEEPER and fault.blocks:
             yield Problem(
-                Kind.ZOOKEEPER_UNREACHABLE,
-                About(),
+                ProblemKind.ZOOKEEPER_UNREACHABLE,
+                ProblemSubject(),
                 Severity.RED,
                 fault.since if has_responded else None,
-                next=Act.START,
-                reason=fault.reason.removeprefix(ZOOKEEPER_IS_SILENT).removeprefix(_RECORDED_PREFIX),
+                next=SuggestedAction.START,
+                reason=fault.reason.removeprefix(ZOOKEEPER_NOT_RESPONDING).removeprefix(_RECORDED_PREFIX),
             )
 
 
-def silent(asked: Sequence[AskedController]) -> list[AskedController]:
+def unresponsive_controllers(asked: Sequence[ControllerProbe]) -> list[ControllerProbe]:
     """Return the controllers that do not respond, although they should be reachable from this machine."""
     return [probe for probe in asked if probe.answers is False]
 
 
-def surely_gone(asked: Sequence[AskedController]) -> list[AskedController]:
+def confirmed_down_controllers(asked: Sequence[ControllerProbe]) -> list[ControllerProbe]:
     """Return the unresponsive controllers, or nothing if there are several controllers and none responds.
 
     In that case a firewall between this machine and the controllers would look the same.
     """
-    return silent(asked) if len(asked) == 1 or any(probe.answers for probe in asked) else []
+    return unresponsive_controllers(asked) if len(asked) == 1 or any(probe.answers for probe in asked) else []
 
 
-def majority(voters: int) -> int:
+def quorum_majority(voters: int) -> int:
     """Return the number of voters that make a majority."""
     return voters // 2 + 1
 
@@ -77,72 +87,84 @@ def majority(voters: int) -> int:
 def _no_leader_problem(snapshot: ClusterSnapshot) -> Problem:
     """Return the problem for a KRaft quorum without a leader, including how many voters it lacks for a majority."""
     probes = snapshot.controllers
-    down = silent(probes)
+    down = unresponsive_controllers(probes)
     responding = sum(1 for probe in probes if probe.answers)
-    shortfall = majority(len(probes)) - responding if probes else 0
+    shortfall = quorum_majority(len(probes)) - responding if probes else 0
     return Problem(
-        Kind.NO_CONTROLLER,
-        About(controllers=tuple(probe.id for probe in down if probe.id is not None)),
+        ProblemKind.NO_CONTROLLER,
+        ProblemSubject(controllers=tuple(probe.id for probe in down if probe.id is not None)),
         Severity.RED,
         _majority_lost_at(probes, down),
-        Effect(may_fail=-shortfall if down and shortfall > 0 else None, count=len(probes) or None),
-        Act.START if down and shortfall > 0 else Act.WAIT if probes and shortfall <= 0 else Act.LOOK,
+        ProblemImpact(may_fail=-shortfall if down and shortfall > 0 else None, count=len(probes) or None),
+        SuggestedAction.START
+        if down and shortfall > 0
+        else SuggestedAction.WAIT
+        if probes and shortfall <= 0
+        else SuggestedAction.LOOK,
         snapshot.controller_reason,
-        () if responding else (UNREACHABLE,),  # no node is left to report a leader
+        () if responding else (CLUSTER_UNREACHABLE_KEY,),  # no node is left to report a leader
     )
 
 
-def _majority_lost_at(probes: Sequence[AskedController], down: Sequence[AskedController]) -> float | None:
+def _majority_lost_at(probes: Sequence[ControllerProbe], down: Sequence[ControllerProbe]) -> float | None:
     """Return the time of the controller failure that cost the quorum its majority, or None if it has one or
     that is unknown.
     """
-    spare = len(probes) - majority(len(probes))
+    spare = len(probes) - quorum_majority(len(probes))
     if not down or len(down) <= spare:
         return None
     return sorted(down, key=lambda probe: probe.since or 0.0)[spare].since
 
 
 def _missing_controller_problem(
-    snapshot: ClusterSnapshot, probe: AskedController, effect: Effect | None = None
+    snapshot: ClusterSnapshot, probe: ControllerProbe, effect: ProblemImpact | None = None
 ) -> Problem:
     """Return the problem for a controller that does not respond."""
-    about = About(controller=probe.id, place=probe.address if probe.id is None else None)
+    about = ProblemSubject(controller=probe.id, place=probe.address if probe.id is None else None)
     return Problem(
-        Kind.CONTROLLER_MISSING,
+        ProblemKind.CONTROLLER_MISSING,
         about,
         Severity.AMBER,
         probe.since,
-        effect or Effect(),
-        Act.START,
+        effect or ProblemImpact(),
+        SuggestedAction.START,
         probe.reason,
-        (NO_CONTROLLER, *_combined_node_keys(snapshot, probe.id)),
+        (NO_CONTROLLER_KEY, *_combined_node_keys(snapshot, probe.id)),
     )
 
 
 def _combined_node_keys(snapshot: ClusterSnapshot, controller: int | None) -> tuple[str, ...]:
     """Return the key of the down broker with the same node ID, if any, so that a combined node is reported once."""
     is_combined = controller is not None and snapshot.broker(controller) is not None
-    return keys_of_away(snapshot.brokers, (controller,))[1:] if is_combined and controller is not None else ()
+    return (
+        down_broker_keys(snapshot.brokers, (controller,))[1:]
+        if is_combined and controller is not None
+        else ()
+    )
 
 
 def _check_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem for each voter that is unresponsive or lagging while the quorum has a leader."""
-    quorum, lagging = snapshot.quorum, behind(snapshot)
+    quorum, lagging = snapshot.quorum, lagging_voters(snapshot)
     if quorum is None or not lagging:
         return
-    caught_up = sum(1 for voter in quorum.voters if voter.id == quorum.leader_id or has_log(snapshot, voter))
-    effect = Effect(may_fail=max(0, caught_up - majority(len(quorum.voters))))
+    caught_up = sum(
+        1 for voter in quorum.voters if voter.id == quorum.leader_id or has_current_log(snapshot, voter)
+    )
+    effect = ProblemImpact(may_fail=max(0, caught_up - quorum_majority(len(quorum.voters))))
     for voter in lagging:
         probe = _failed_probe(snapshot, voter)
         if probe is not None:
             yield _missing_controller_problem(snapshot, probe, effect)
         else:
-            about, causes = About(controller=voter.id), _combined_node_keys(snapshot, voter.id)
+            about, causes = ProblemSubject(controller=voter.id), _combined_node_keys(snapshot, voter.id)
             yield Problem(
-                Kind.CONTROLLER_MISSING, about, Severity.AMBER, effect=effect, may_follow_from=causes
+                ProblemKind.CONTROLLER_MISSING, about, Severity.AMBER, effect=effect, may_follow_from=causes
             )
 
 
-def _failed_probe(snapshot: ClusterSnapshot, voter: QuorumReplica) -> AskedController | None:
+def _failed_probe(snapshot: ClusterSnapshot, voter: QuorumReplica) -> ControllerProbe | None:
     """Return the voter's failed direct query, or None if it responds or ktui cannot reach any controller."""
-    return next((probe for probe in surely_gone(snapshot.controllers) if probe.id == voter.id), None)
+    return next(
+        (probe for probe in confirmed_down_controllers(snapshot.controllers) if probe.id == voter.id), None
+    )

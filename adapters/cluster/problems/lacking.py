@@ -11,13 +11,18 @@ from functools import lru_cache
 from typing import Final, NamedTuple, TypeAlias
 from weakref import WeakKeyDictionary
 
-from ktui.adapters.cluster.health import Kind, PartitionClass, class_by_numbers, kinds_to_judge
+from ktui.adapters.cluster.health import (
+    PartitionClass,
+    PartitionHealthKey,
+    classify_by_numbers,
+    select_partitions_to_classify,
+)
 from ktui.adapters.cluster.partitions import Column, joined_columns
-from ktui.adapters.cluster.replica_sets import replicas_of
-from ktui.adapters.cluster.topics import Chunk, Topic, TopicMap
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
 
 
-class Lack(NamedTuple):
+class ReplicaDeficit(NamedTuple):
     """The way in which a partition is unhealthy: its class, ISR size and out-of-sync brokers.
 
     Many partitions share the same deficit.
@@ -32,32 +37,32 @@ class Lack(NamedTuple):
     """The ISR of a partition without a leader. It can be empty where eligible leader replicas are enabled."""
 
 
-Lacks: TypeAlias = Mapping[Lack, int]
+DeficitCounts: TypeAlias = Mapping[ReplicaDeficit, int]
 
-STOPPED: Final = frozenset({PartitionClass.OFFLINE, PartitionClass.UNDER_MIN_ISR})
+UNWRITABLE_CLASSES: Final = frozenset({PartitionClass.OFFLINE, PartitionClass.UNDER_MIN_ISR})
 """The classes in which some producers cannot write. They count even during a reassignment."""
 
 _MAX_CACHE_ENTRIES: Final = 65_536
 
-_by_chunk: Final[WeakKeyDictionary[Chunk, Lacks]] = WeakKeyDictionary()
-_by_topic_map: Final[WeakKeyDictionary[TopicMap, Counter[Lack]]] = WeakKeyDictionary()
+_by_chunk: Final[WeakKeyDictionary[TopicChunk, DeficitCounts]] = WeakKeyDictionary()
+_by_topic_map: Final[WeakKeyDictionary[TopicMap, Counter[ReplicaDeficit]]] = WeakKeyDictionary()
 
 
-def lacks_of(topics: TopicMap) -> Lacks:
+def count_deficits(topics: TopicMap) -> DeficitCounts:
     """Return the number of partitions with each replica deficit, across all topics. Unchanged chunks are not
     recounted.
     """
     counts = _by_topic_map.get(topics)
     if counts is None:
-        counts = Counter[Lack]()
+        counts = Counter[ReplicaDeficit]()
         for chunk in topics.chunks:
             if chunk.health.troubled:
-                counts.update(lacks_among(chunk))
+                counts.update(count_chunk_deficits(chunk))
         _by_topic_map[topics] = counts  # cached last, so that no other thread sees a partial count
     return counts
 
 
-def lacks_among(chunk: Chunk) -> Lacks:
+def count_chunk_deficits(chunk: TopicChunk) -> DeficitCounts:
     """Return the number of partitions with each replica deficit in one chunk. The result is cached."""
     counts = _by_chunk.get(chunk)
     if counts is None:
@@ -67,7 +72,7 @@ def lacks_among(chunk: Chunk) -> Lacks:
     return counts
 
 
-def lacks_in(topic: Topic) -> Iterator[tuple[int, Lack]]:
+def partition_deficits(topic: Topic) -> Iterator[tuple[int, ReplicaDeficit]]:
     """Yield the index and replica deficit of each unhealthy partition of a topic.
 
     A partition that is being reassigned is skipped unless it rejects writes.
@@ -76,36 +81,38 @@ def lacks_in(topic: Topic) -> Iterator[tuple[int, Lack]]:
     cache = _deficit_cache(settings.min_isr, settings.is_strict)
     for index, key in enumerate(_health_keys([topic.table])):
         deficit = cache[key]
-        if deficit is not None and (index not in moving or deficit.which in STOPPED):
+        if deficit is not None and (index not in moving or deficit.which in UNWRITABLE_CLASSES):
             yield index, deficit
 
 
-def only_topic_with(topics: TopicMap, wanted: Collection[Lack]) -> str | None:
+def only_topic_with(topics: TopicMap, wanted: Collection[ReplicaDeficit]) -> str | None:
     """Return the name of the only topic with one of these deficits, or None if there is no such topic or more
     than one.
     """
     found: str | None = None
     for chunk in topics.chunks:
-        if chunk.health.troubled and not lacks_among(chunk).keys().isdisjoint(wanted):
+        if chunk.health.troubled and not count_chunk_deficits(chunk).keys().isdisjoint(wanted):
             for topic in chunk.topics:
-                if topic.health.troubled and any(deficit in wanted for _, deficit in lacks_in(topic)):
+                if topic.health.troubled and any(
+                    deficit in wanted for _, deficit in partition_deficits(topic)
+                ):
                     if found is not None:
                         return None
                     found = topic.name
     return found
 
 
-def _count_topic_deficits(topics: Iterable[Topic]) -> Lacks:
+def _count_topic_deficits(topics: Iterable[Topic]) -> DeficitCounts:
     """Count the partitions of these topics by replica deficit."""
-    counts: Counter[Lack] = Counter()
+    counts: Counter[ReplicaDeficit] = Counter()
     by_min_isr: dict[tuple[int | None, bool], list[bytes]] = {}
     for topic in topics:
         if topic.moving:
-            counts.update(deficit for _, deficit in lacks_in(topic))
+            counts.update(deficit for _, deficit in partition_deficits(topic))
         else:
             by_min_isr.setdefault((topic.settings.min_isr, topic.settings.is_strict), []).append(topic.table)
     for min_isr_settings, tables in by_min_isr.items():
-        _, keys = kinds_to_judge(tables, is_strict=min_isr_settings[1])
+        _, keys = select_partitions_to_classify(tables, is_strict=min_isr_settings[1])
         counts.update(filter(None, map(_deficit_cache(*min_isr_settings).__getitem__, keys)))
     return counts
 
@@ -118,7 +125,7 @@ def _health_keys(tables: Sequence[bytes]) -> Iterator[tuple[int, int, int]]:
     return zip(*columns, strict=True)
 
 
-class _DeficitCache(dict[Kind, Lack | None]):
+class _DeficitCache(dict[PartitionHealthKey, ReplicaDeficit | None]):
     """A cache of the replica deficit for each combination of leader, replicas and ISR.
 
     An outage affects every partition, so this is a dict that `map` can read without running Python code.
@@ -128,7 +135,7 @@ class _DeficitCache(dict[Kind, Lack | None]):
         super().__init__()
         self._min_isr_settings = min_isr, is_strict
 
-    def __missing__(self, key: Kind) -> Lack | None:
+    def __missing__(self, key: PartitionHealthKey) -> ReplicaDeficit | None:
         if len(self) >= _MAX_CACHE_ENTRIES:
             self.clear()
         deficit = self[key] = _compute_deficit(*key, *self._min_isr_settings)
@@ -140,12 +147,12 @@ _deficit_cache: Callable[[int | None, bool], _DeficitCache] = lru_cache(maxsize=
 
 def _compute_deficit(
     leader: int, replicas_number: int, isr_number: int, min_isr: int | None, is_strict: bool
-) -> Lack | None:
+) -> ReplicaDeficit | None:
     """Return a partition's replica deficit from its raw column values, or None if it is healthy."""
-    partition_class = class_by_numbers(leader, replicas_number, isr_number, min_isr, is_strict)
+    partition_class = classify_by_numbers(leader, replicas_number, isr_number, min_isr, is_strict)
     if partition_class is PartitionClass.OK:
         return None
-    replicas, in_sync = replicas_of(replicas_number), replicas_of(isr_number)
+    replicas, in_sync = lookup_replicas(replicas_number), lookup_replicas(isr_number)
     if partition_class is PartitionClass.OFFLINE:
-        return Lack(partition_class, 0, tuple(sorted(replicas)), tuple(sorted(in_sync)))
-    return Lack(partition_class, len(in_sync), tuple(sorted(set(replicas) - set(in_sync))))
+        return ReplicaDeficit(partition_class, 0, tuple(sorted(replicas)), tuple(sorted(in_sync)))
+    return ReplicaDeficit(partition_class, len(in_sync), tuple(sorted(set(replicas) - set(in_sync))))

@@ -8,38 +8,53 @@ from itertools import chain, islice
 from typing import Final
 from weakref import WeakKeyDictionary
 
-from ktui.adapters.cluster.deletions import obstacles
+from ktui.adapters.cluster.deletions import find_deletion_blockers
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column, joined_columns
-from ktui.adapters.cluster.problems.brokers import AWAY, keys_of_away
-from ktui.adapters.cluster.problems.partitions import MOST_TOPICS
-from ktui.adapters.cluster.replica_sets import may_have_one_copy, replicas_of
-from ktui.adapters.cluster.topics import Chunk, Topic
-from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
-from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity, key_of
+from ktui.adapters.cluster.problems.brokers import DOWN_BROKER_KINDS, down_broker_keys
+from ktui.adapters.cluster.problems.partitions import MAX_LISTED_TOPICS
+from ktui.adapters.cluster.replica_sets import lookup_replicas, may_have_single_replica
+from ktui.adapters.cluster.topics import Topic, TopicChunk
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
+from ktui.adapters.problems.model import (
+    Problem,
+    ProblemImpact,
+    ProblemKind,
+    ProblemSubject,
+    Severity,
+    SuggestedAction,
+    problem_key,
+)
 
 _note: Final = partial(Problem, severity=Severity.NOTE)
-_single_replica_cache: Final[WeakKeyDictionary[Chunk, tuple[str, ...]]] = WeakKeyDictionary()
+_single_replica_cache: Final[WeakKeyDictionary[TopicChunk, tuple[str, ...]]] = WeakKeyDictionary()
 
 
-def one_copy(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Iterator[Problem]:
+def check_single_replica_topics(
+    snapshot: ClusterSnapshot, limits: ProblemLimits = NO_LIMITS
+) -> Iterator[Problem]:
     """Yield a note for each topic with a single-replica partition, if the cluster has more than one broker.
 
     Such a partition goes offline whenever its broker does.
     """
     if len(snapshot.brokers) < 2:
         return
-    found = [with_one_copy(chunk) for chunk in snapshot.topics.chunks]
-    if limits.ignores_selectively(Kind.ONE_COPY):
+    found = [single_replica_topics(chunk) for chunk in snapshot.topics.chunks]
+    if limits.ignores_selectively(ProblemKind.ONE_COPY):
         found = [_drop_ignored_topics(names, limits) for names in found]
-    for name in islice(chain.from_iterable(found), MOST_TOPICS):
+    for name in islice(chain.from_iterable(found), MAX_LISTED_TOPICS):
         topic = snapshot.topics.get(name)
         assert topic is not None
         factor = safe_replication_factor(topic)
-        action = Act.REASSIGN if factor <= len(snapshot.brokers) else Act.LOOK
-        yield _note(Kind.ONE_COPY, About(topic=name), next=action, replication_factor=factor)
-    if (overflow := sum(map(len, found)) - MOST_TOPICS) > 0:
-        yield _note(Kind.ONE_COPY, About(place="*"), effect=Effect(count=overflow), next=Act.REASSIGN)
+        action = SuggestedAction.REASSIGN if factor <= len(snapshot.brokers) else SuggestedAction.LOOK
+        yield _note(ProblemKind.ONE_COPY, ProblemSubject(topic=name), next=action, replication_factor=factor)
+    if (overflow := sum(map(len, found)) - MAX_LISTED_TOPICS) > 0:
+        yield _note(
+            ProblemKind.ONE_COPY,
+            ProblemSubject(place="*"),
+            effect=ProblemImpact(count=overflow),
+            next=SuggestedAction.REASSIGN,
+        )
 
 
 def safe_replication_factor(topic: Topic) -> int:
@@ -47,24 +62,24 @@ def safe_replication_factor(topic: Topic) -> int:
     a replica.
     """
     largest = max(
-        (len(replicas_of(number)) for number in set(column(topic.table, Column.REPLICAS))), default=0
+        (len(lookup_replicas(number)) for number in set(column(topic.table, Column.REPLICAS))), default=0
     )
     return max(largest, (topic.settings.min_isr or 1) + 1)
 
 
 @lru_cache(maxsize=4_096)
-def _drop_ignored_topics(names: tuple[str, ...], limits: OwnLimits) -> tuple[str, ...]:
+def _drop_ignored_topics(names: tuple[str, ...], limits: ProblemLimits) -> tuple[str, ...]:
     """Return the topic names whose single-replica note the user does not ignore."""
-    return tuple(name for name in names if not limits.ignores_key(f"{Kind.ONE_COPY}:{name}"))
+    return tuple(name for name in names if not limits.ignores_key(f"{ProblemKind.ONE_COPY}:{name}"))
 
 
-def with_one_copy(chunk: Chunk) -> tuple[str, ...]:
+def single_replica_topics(chunk: TopicChunk) -> tuple[str, ...]:
     """Return the names of the chunk's topics that have a partition with only one replica. The result is cached."""
     names = _single_replica_cache.get(chunk)
     if names is None:
         replicas = joined_columns([topic.table for topic in chunk.topics], Column.REPLICAS)
-        sets = set(replicas) if may_have_one_copy(replicas) else ()
-        single_replica_sets = {number for number in sets if len(replicas_of(number)) == 1}
+        sets = set(replicas) if may_have_single_replica(replicas) else ()
+        single_replica_sets = {number for number in sets if len(lookup_replicas(number)) == 1}
         topics = chunk.topics if single_replica_sets else ()
         names = _single_replica_cache[chunk] = tuple(
             topic.name
@@ -74,7 +89,7 @@ def with_one_copy(chunk: Chunk) -> tuple[str, ...]:
     return names
 
 
-def versions_differ(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+def check_mixed_versions(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a note if the running brokers have different Kafka versions."""
     by_version: dict[str, list[int]] = {}
     for broker in snapshot.brokers:
@@ -84,10 +99,12 @@ def versions_differ(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         descriptions = (
             f"{version} on {', '.join(map(str, ids))}" for version, ids in sorted(by_version.items())
         )
-        yield _note(Kind.VERSIONS_DIFFER, About(), reason="; ".join(descriptions))
+        yield _note(ProblemKind.VERSIONS_DIFFER, ProblemSubject(), reason="; ".join(descriptions))
 
 
-def deletion_waits(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Iterator[Problem]:
+def check_blocked_deletions(
+    snapshot: ClusterSnapshot, limits: ProblemLimits = NO_LIMITS
+) -> Iterator[Problem]:
     """Yield a note for each topic whose deletion waits for a broker, a controller or a reassignment.
 
     Other deletions finish within moments and are not reported.
@@ -95,25 +112,37 @@ def deletion_waits(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> 
     waiting = (
         (topic, blockers)
         for topic in snapshot.topics.deleting
-        if (blockers := obstacles(topic, snapshot))
-        and not limits.ignores_key(f"{Kind.DELETION_WAITS}:{topic.name}")
+        if (blockers := find_deletion_blockers(topic, snapshot))
+        and not limits.ignores_key(f"{ProblemKind.DELETION_WAITS}:{topic.name}")
     )
     for number, (topic, blockers) in enumerate(waiting):
-        if number == MOST_TOPICS:
-            yield _note(Kind.DELETION_WAITS, About(place="*"), next=Act.WAIT)
+        if number == MAX_LISTED_TOPICS:
+            yield _note(ProblemKind.DELETION_WAITS, ProblemSubject(place="*"), next=SuggestedAction.WAIT)
             return
-        causes = (*keys_of_away(snapshot.brokers, blockers.brokers), key_of(Kind.NO_CONTROLLER, About()))
+        causes = (
+            *down_broker_keys(snapshot.brokers, blockers.brokers),
+            problem_key(ProblemKind.NO_CONTROLLER, ProblemSubject()),
+        )
         reason = "a reassignment is in progress" if blockers.moving else None
         yield _note(
-            Kind.DELETION_WAITS, About(topic=topic.name), next=Act.WAIT, reason=reason, may_follow_from=causes
+            ProblemKind.DELETION_WAITS,
+            ProblemSubject(topic=topic.name),
+            next=SuggestedAction.WAIT,
+            reason=reason,
+            may_follow_from=causes,
         )
 
 
-def leaders_away(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+def check_preferred_leaders(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a note if some partitions are not led by their preferred replica.
 
     Nothing is reported while a broker is down, because its leaderships are then expected to be elsewhere.
     """
     count = snapshot.topics.health.not_preferred_leader
-    if count and not any(broker.state in AWAY for broker in snapshot.brokers):
-        yield _note(Kind.LEADERS_AWAY, About(), effect=Effect(count=count), next=Act.ELECT)
+    if count and not any(broker.state in DOWN_BROKER_KINDS for broker in snapshot.brokers):
+        yield _note(
+            ProblemKind.LEADERS_AWAY,
+            ProblemSubject(),
+            effect=ProblemImpact(count=count),
+            next=SuggestedAction.ELECT,
+        )

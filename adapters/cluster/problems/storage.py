@@ -5,43 +5,51 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, DirectoryUse
-from ktui.adapters.cluster.problems.brokers import AWAY, effect_of, keys_of_away
-from ktui.adapters.cluster.problems.lacking import lacks_of
-from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity, key_of
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, LogDirUsage
+from ktui.adapters.cluster.problems.brokers import DOWN_BROKER_KINDS, down_broker_keys, summarize_deficits
+from ktui.adapters.cluster.problems.lacking import count_deficits
+from ktui.adapters.problems.model import (
+    Problem,
+    ProblemImpact,
+    ProblemKind,
+    ProblemSubject,
+    Severity,
+    SuggestedAction,
+    problem_key,
+)
 
-AMBER_FROM: Final = 0.85
-RED_FROM: Final = 0.95
+DISK_WARNING_RATIO: Final = 0.85
+DISK_CRITICAL_RATIO: Final = 0.95
 """The used fraction of a disk at which the problem becomes critical."""
 
 
-def storage(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+def check_log_directories(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem for each log directory that has failed, is nearly full or is predicted to fill up soon."""
     relevant = _relevant_broker_ids(snapshot)
     for broker, directories in snapshot.sizes.directories.items():
-        causes = keys_of_away(snapshot.brokers, (broker,))
+        causes = down_broker_keys(snapshot.brokers, (broker,))
         for directory in directories if broker in relevant else ():
-            about = About(broker=broker, place=directory.path)
+            about = ProblemSubject(broker=broker, place=directory.path)
             if directory.error:
                 yield Problem(
-                    Kind.LOG_DIRECTORY_FAILED,
+                    ProblemKind.LOG_DIRECTORY_FAILED,
                     about,
                     Severity.RED,
                     effect=_failed_directory_effect(snapshot, broker),
-                    next=Act.LOOK,
+                    next=SuggestedAction.LOOK,
                     reason=directory.error,
                     may_follow_from=causes,
                 )
                 continue
-            used, full_in_s = used_share(directory), directory.full_in_s
-            if used is not None and (used >= AMBER_FROM or full_in_s is not None):
-                severity = Severity.RED if used >= RED_FROM else Severity.AMBER
+            used, full_in_s = disk_usage_ratio(directory), directory.full_in_s
+            if used is not None and (used >= DISK_WARNING_RATIO or full_in_s is not None):
+                severity = Severity.RED if used >= DISK_CRITICAL_RATIO else Severity.AMBER
                 yield Problem(
-                    Kind.DISK_FULL,
+                    ProblemKind.DISK_FULL,
                     about,
                     severity,
-                    effect=Effect(used=round(used, 2), left_s=full_in_s),
-                    next=Act.FREE_SPACE,
+                    effect=ProblemImpact(used=round(used, 2), left_s=full_in_s),
+                    next=SuggestedAction.FREE_SPACE,
                     may_follow_from=causes,
                 )
 
@@ -53,20 +61,22 @@ def failed_directories(snapshot: ClusterSnapshot) -> Mapping[int, str]:
     """
     down = _down_broker_ids(snapshot)
     return {
-        broker: key_of(Kind.LOG_DIRECTORY_FAILED, About(broker=broker, place=directory.path))
+        broker: problem_key(
+            ProblemKind.LOG_DIRECTORY_FAILED, ProblemSubject(broker=broker, place=directory.path)
+        )
         for broker, directories in snapshot.sizes.directories.items()
         for directory in directories
         if directory.error and broker not in down
     }
 
 
-def _failed_directory_effect(snapshot: ClusterSnapshot, broker: int) -> Effect:
+def _failed_directory_effect(snapshot: ClusterSnapshot, broker: int) -> ProblemImpact:
     """Return the effect of the broker's out-of-sync replicas.
 
     Partitions that a down broker also affects are left out, because they are reported with that broker.
     """
-    down, deficits = _down_broker_ids(snapshot), lacks_of(snapshot.topics)
-    return effect_of(
+    down, deficits = _down_broker_ids(snapshot), count_deficits(snapshot.topics)
+    return summarize_deficits(
         {
             deficit: count
             for deficit, count in deficits.items()
@@ -76,10 +86,10 @@ def _failed_directory_effect(snapshot: ClusterSnapshot, broker: int) -> Effect:
 
 
 def _down_broker_ids(snapshot: ClusterSnapshot) -> set[int]:
-    return {broker.id for broker in snapshot.brokers if broker.state in AWAY}
+    return {broker.id for broker in snapshot.brokers if broker.state in DOWN_BROKER_KINDS}
 
 
-def used_share(directory: DirectoryUse) -> float | None:
+def disk_usage_ratio(directory: LogDirUsage) -> float | None:
     """Return the used fraction of a log directory's volume, or None if the broker does not report its size."""
     if not directory.total_bytes or directory.usable_bytes is None:
         return None

@@ -22,16 +22,16 @@ from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, RequestError
-from ktui.adapters.common.steps import StepPace, Steps, in_steps
-from ktui.adapters.groups.causes.facts import OpenTransaction, PartFacts
-from ktui.adapters.groups.causes.unread_records import Next, read_next, read_next_since
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.groups.causes.facts import OpenTransaction, PartitionFacts
+from ktui.adapters.groups.causes.unread_records import NextRecordResult, read_next, read_next_since
 from ktui.adapters.transactions.diagnosis import PartitionProducer, diagnose
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.aliases import method_aliases
 
-MOST: Final = 20
+MAX_INSPECTED_PARTITIONS: Final = 20
 """The maximum number of partitions that are inspected in detail."""
-FRESH_S: Final = 10.0
+REFRESH_INTERVAL_S: Final = 10.0
 """The interval between reads of the next record in a partition where the group makes progress."""
 _VERDICT_TTL_S: Final = 5.0
 """The time for which the verdict on an open transaction is reused."""
@@ -73,10 +73,10 @@ class PartitionInspector:
     def __init__(self, pool: BrokerPool, *, timeout_s: float) -> None:
         self._client = KafkaClient(pool, timeout_s=timeout_s)
         self._committed: dict[TopicPartition, int | None] = {}
-        self._next: dict[TopicPartition, tuple[_ReadPosition, Next]] = {}
+        self._next: dict[TopicPartition, tuple[_ReadPosition, NextRecordResult]] = {}
         self._read_at: dict[TopicPartition, float] = {}
         self._transactions: dict[TopicPartition, _BlockingTransaction] = {}
-        self._retention: dict[str, Kept] = {}
+        self._retention: dict[str, RetentionLimits] = {}
         self._retention_read_at = -_RETENTION_TTL_S
         self._retention_topics: set[str] = set()
         """The topics whose retention was last requested."""
@@ -84,20 +84,20 @@ class PartitionInspector:
         """The reasons why the retention of some topics is unknown."""
         self._sizes: dict[TopicPartition, tuple[float, int | None]] = {}
         self._started_at: float | None = None
-        self._first_since_start: dict[TopicPartition, tuple[float, Next]] = {}
+        self._first_since_start: dict[TopicPartition, tuple[float, NextRecordResult]] = {}
 
     async def inspect(
-        self, snapshot: ClusterSnapshot, parts: Sequence[PartFacts], held_from: float | None
-    ) -> tuple[list[PartFacts], Mapping[str, str]]:
+        self, snapshot: ClusterSnapshot, parts: Sequence[PartitionFacts], held_from: float | None
+    ) -> tuple[list[PartitionFacts], Mapping[str, str]]:
         """Return the partitions with details added to the most lagging ones, and the reasons for any failed reads.
 
         `held_from` is the time since which the assignments have been unchanged.
         """
         self._prune_caches({part.key for part in parts})
-        behind = await in_steps(_lagging_partitions(parts))
-        chosen = behind[:MOST]
+        behind = await run_steps(_lagging_partitions(parts))
+        chosen = behind[:MAX_INSPECTED_PARTITIONS]
         unknown: dict[str, str] = {}
-        skipped = sum(part.lag > 0 for part in behind[MOST:])
+        skipped = sum(part.lag > 0 for part in behind[MAX_INSPECTED_PARTITIONS:])
         if skipped:
             unknown["records"] = (
                 f"{skipped} more lagging {'partition was' if skipped == 1 else 'partitions were'} not inspected"
@@ -123,12 +123,15 @@ class PartitionInspector:
                 del cache[key]
 
     async def _inspect_partition(
-        self, snapshot: ClusterSnapshot, part: PartFacts, unknown: dict[str, str]
-    ) -> PartFacts:
+        self, snapshot: ClusterSnapshot, part: PartitionFacts, unknown: dict[str, str]
+    ) -> PartitionFacts:
         """Add the next record, retention and blocking transaction to a partition's facts. Errors go to `unknown`."""
-        retention_s, known = self._retention.get(part.topic, Kept()).for_s, self._next.get(part.key)
+        retention_s, known = (
+            self._retention.get(part.topic, RetentionLimits()).for_s,
+            self._next.get(part.key),
+        )
         before, self._committed[part.key] = self._committed.get(part.key), part.committed
-        is_fresh = time.monotonic() - self._read_at.get(part.key, -FRESH_S) < FRESH_S
+        is_fresh = time.monotonic() - self._read_at.get(part.key, -REFRESH_INTERVAL_S) < REFRESH_INTERVAL_S
         if known is not None and before != part.committed and is_fresh:
             found = known[1]  # The group is progressing, so a recent result is good enough.
             return replace(part, unread=found.record, busy_key=found.busy_key, retention_s=retention_s)
@@ -163,7 +166,9 @@ class PartitionInspector:
             unknown[f"open transaction on {part.topic}-{part.index}"] = str(error)
             return part
 
-    async def _with_assumed_start(self, topic: Topic, part: PartFacts, unknown: dict[str, str]) -> PartFacts:
+    async def _with_assumed_start(
+        self, topic: Topic, part: PartitionFacts, unknown: dict[str, str]
+    ) -> PartitionFacts:
         """Add the first record that a member without commits must receive, whatever `auto.offset.reset` says.
 
         That is the first record written after the member started.
@@ -194,7 +199,7 @@ class PartitionInspector:
     def _reader(self, topic: Topic, *, read_committed: bool) -> PartitionReader:
         return PartitionReader(self._client, topic, read_committed=read_committed)
 
-    async def _next_record(self, topic: Topic, part: PartFacts) -> Next:
+    async def _next_record(self, topic: Topic, part: PartitionFacts) -> NextRecordResult:
         """Return the next record that the group will consume, from the cache if its position is unchanged."""
         assert part.stable is not None
         position = _ReadPosition(max(part.committed or 0, part.start or 0), part.stable)
@@ -207,7 +212,7 @@ class PartitionInspector:
         return found
 
     async def _blocking_transaction(
-        self, snapshot: ClusterSnapshot, leader: int, part: PartFacts
+        self, snapshot: ClusterSnapshot, leader: int, part: PartitionFacts
     ) -> _BlockingTransaction:
         """Return the open transaction that blocks the partition, reusing a recent lookup if possible."""
         assert part.stable is not None
@@ -219,7 +224,7 @@ class PartitionInspector:
         up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
         links = {broker: self._client.link(ApiKey.LIST_TRANSACTIONS, broker) for broker in up}
         link = self._client.link(ApiKey.DESCRIBE_PRODUCERS, leader)
-        found = await holder_of(link, links, part.topic, part.index)
+        found = await find_oldest_open_transaction(link, links, part.topic, part.index)
         now = time.monotonic()
         self._transactions[part.key] = _BlockingTransaction(
             part.stable, now if known is None else known.seen_at, found, now
@@ -238,7 +243,7 @@ class PartitionInspector:
             (candidate.id for candidate in snapshot.brokers if candidate.state is BrokerState.UP), None
         )
         is_due = topics - self._retention_topics or age_s >= (
-            FRESH_S if self._retention_errors else _RETENTION_TTL_S
+            REFRESH_INTERVAL_S if self._retention_errors else _RETENTION_TTL_S
         )
         if topics and is_due and broker is not None:
             self._retention_read_at, self._retention_topics, self._retention_errors = (
@@ -248,12 +253,12 @@ class PartitionInspector:
             )
             link = self._client.link(ApiKey.DESCRIBE_CONFIGS, broker)
             try:
-                response = await kept_by(link, sorted(topics))
+                response = await fetch_retention_limits(link, sorted(topics))
             except AdapterError as error:
                 self._retention_errors["retention"] = str(error)
             else:
                 self._retention = {
-                    topic: found for topic, found in response.items() if isinstance(found, Kept)
+                    topic: found for topic, found in response.items() if isinstance(found, RetentionLimits)
                 }
                 self._retention_errors = {
                     f"retention of {topic}": str(found)
@@ -262,25 +267,27 @@ class PartitionInspector:
                 }
         unknown |= self._retention_errors
 
-    async def _with_fullness(self, leader: int, part: PartFacts, unknown: dict[str, str]) -> PartFacts:
+    async def _with_fullness(
+        self, leader: int, part: PartitionFacts, unknown: dict[str, str]
+    ) -> PartitionFacts:
         """Add how close the partition is to its size limit, if the group's position is among the oldest records."""
-        max_bytes = self._retention.get(part.topic, Kept()).most_bytes
+        max_bytes = self._retention.get(part.topic, RetentionLimits()).most_bytes
         if max_bytes is None or not part.is_among_oldest:
             return part
-        requested_at, size = self._sizes.get(part.key, (-FRESH_S, None))
-        if time.monotonic() - requested_at >= FRESH_S:
+        requested_at, size = self._sizes.get(part.key, (-REFRESH_INTERVAL_S, None))
+        if time.monotonic() - requested_at >= REFRESH_INTERVAL_S:
             link = self._client.link(ApiKey.DESCRIBE_LOG_DIRS, leader)
             try:
-                size = await size_of(link, *part.key)
+                size = await fetch_replica_size(link, *part.key)
             except AdapterError as error:
                 unknown[f"size of {part.topic}-{part.index}"] = str(error)
             self._sizes[part.key] = time.monotonic(), size
         return part if size is None else replace(part, fullness=size / max_bytes)
 
 
-def _lagging_partitions(parts: Sequence[PartFacts]) -> Steps[list[PartFacts]]:
+def _lagging_partitions(parts: Sequence[PartitionFacts]) -> Steps[list[PartitionFacts]]:
     """Return the partitions that have lag or are awaiting their first commit, largest lag first."""
-    found, pace = [], StepPace()
+    found, pace = [], StepTimer()
     for part in parts:
         if part.lag or _awaits_first_commit(part):
             found.append(part)
@@ -290,13 +297,13 @@ def _lagging_partitions(parts: Sequence[PartFacts]) -> Steps[list[PartFacts]]:
     return sorted(found, key=attrgetter("lag"), reverse=True)
 
 
-def _awaits_first_commit(part: PartFacts) -> bool:
+def _awaits_first_commit(part: PartitionFacts) -> bool:
     """Return whether the partition is assigned and has records, but no committed offset."""
     return part.committed is None and part.owner is not None and (part.end or 0) > (part.start or 0)
 
 
 # Open transactions that block a partition's consumers
-async def holder_of(
+async def find_oldest_open_transaction(
     leader: Link, coordinators: Mapping[int, Link] | Sequence[Link], topic: str, partition: int
 ) -> OpenTransaction | None:
     """Return the oldest open transaction of the partition, or None if it has ended. Raises AdapterError.
@@ -332,7 +339,7 @@ async def holder_of(
 
 
 # Retention by age and by partition size
-class Kept(NamedTuple):
+class RetentionLimits(NamedTuple):
     """A topic's retention time and size. Each is None if it does not apply or is unknown."""
 
     for_s: float | None = None
@@ -340,26 +347,30 @@ class Kept(NamedTuple):
     """`retention.bytes` plus one segment, because the excess is deleted only in whole segments."""
 
 
-async def kept_by(link: Link, topics: Sequence[str]) -> dict[str, Kept | RequestError]:
+async def fetch_retention_limits(
+    link: Link, topics: Sequence[str]
+) -> dict[str, RetentionLimits | RequestError]:
     """Fetch the retention limits of each topic, or its error. Raises AdapterError."""
     configs = await describe_topic_configs(link, topics, (_AGE, _SIZE, _SEGMENT, _POLICY))
     return {
         topic: values
         if isinstance(values, RequestError)
-        else kept({k: entry.value or "" for k, entry in values.items()})
+        else parse_retention_limits({k: entry.value or "" for k, entry in values.items()})
         for topic, values in configs.items()
     }
 
 
-def kept(settings: Mapping[str, str]) -> Kept:
+def parse_retention_limits(settings: Mapping[str, str]) -> RetentionLimits:
     """Return the retention limits for a topic's effective configs."""
     if "delete" not in settings.get(_POLICY, ""):
-        return Kept()
+        return RetentionLimits()
     age_ms, size, segment = (int(settings.get(key) or -1) for key in (_AGE, _SIZE, _SEGMENT))
-    return Kept(age_ms / 1000 if age_ms >= 0 else None, size + max(0, segment) if size >= 0 else None)
+    return RetentionLimits(
+        age_ms / 1000 if age_ms >= 0 else None, size + max(0, segment) if size >= 0 else None
+    )
 
 
-async def size_of(link: Link, topic: str, partition: int) -> int | None:
+async def fetch_replica_size(link: Link, topic: str, partition: int) -> int | None:
     """Return the size in bytes of the partition's replica on this broker, or None if it has none. Raises
     AdapterError.
     """

@@ -16,17 +16,17 @@ from ktui.adapters.groups.model import CLOCK_SKEW_S, EMPTY_STATES, NEAR_START, M
 from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionVerdict
 from ktui.aliases import method_aliases
 
-HABIT: Final = 20
+RECENT_COMMITS: Final = 20
 """The number of recent commits from which a group's commit pattern is derived."""
-LEAST_MOVES: Final = 3
+MIN_COMMITS: Final = 3
 """The minimum number of commits that shows how often a group commits."""
-UNKNOWN_PATIENCE_S: Final = 30.0
+DEFAULT_STALL_TIMEOUT_S: Final = 30.0
 """The time that a group may take for one batch while its commit interval is unknown."""
-LEAST_PATIENCE_S: Final = 10.0
+MIN_STALL_TIMEOUT_S: Final = 10.0
 """The shortest stall timeout. Clients commit every 5 s by default."""
-MOST_PATIENCE_S: Final = 600.0
+MAX_STALL_TIMEOUT_S: Final = 600.0
 _PAUSE_FACTOR: Final = 3.0
-SESSION_S: Final = 45.0
+DEFAULT_SESSION_TIMEOUT_S: Final = 45.0
 """Kafka's default session timeout, which is assumed when a member's own is unknown."""
 _USUAL_PAUSE_S: Final = 5.0
 _DETECTION_DELAY_S: Final = 1.0
@@ -39,7 +39,7 @@ class OffsetMove(NamedTuple):
     offset: int
 
 
-class Unread(NamedTuple):
+class UnreadRecord(NamedTuple):
     """The next record that a group will consume."""
 
     offset: int
@@ -47,7 +47,7 @@ class Unread(NamedTuple):
     key: bytes | None
 
 
-class BusyKey(NamedTuple):
+class HotKey(NamedTuple):
     """The most frequent key in a sample of unread records."""
 
     key: bytes
@@ -78,7 +78,7 @@ class Roster(NamedTuple):
     members: Mapping[str, str]
 
 
-class BrokerTrouble(NamedTuple):
+class BrokerIssue(NamedTuple):
     """A failure of a broker that the group depends on."""
 
     broker: int | None
@@ -91,7 +91,7 @@ class BrokerTrouble(NamedTuple):
 
 @method_aliases(patience_s="stall_timeout_s", stands_since="stalled_since")
 @dataclass(frozen=True, eq=False)
-class PartFacts:
+class PartitionFacts:
     """The offsets, commit history and next record of one partition that a group has committed or is assigned.
 
     | The group has                  | `position`  | `unread`                 | `lag`             |
@@ -115,7 +115,7 @@ class PartFacts:
     """The time from which `moves` is complete."""
     ends: tuple[OffsetMove, ...] = ()
     """Samples of the end offset, oldest first."""
-    unread: Unread | None = None
+    unread: UnreadRecord | None = None
     """The next record for the group, or None if there is none or it was not fetched."""
     begins_at: int | None = None
     """For a partition without commits, the offset from which its member receives records wherever it started."""
@@ -123,7 +123,7 @@ class PartFacts:
     """Whether older records exist, which the member may or may not receive depending on `auto.offset.reset`."""
     is_read_up: bool = False
     """Whether only transaction markers and aborted records remain."""
-    busy_key: BusyKey | None = None
+    busy_key: HotKey | None = None
     watched_s: float = inf
     """How long the commits have been observed. Earlier commits have broker timestamps, which may be skewed."""
     transaction: OpenTransaction | None = None
@@ -162,15 +162,15 @@ class PartFacts:
     @cached_property
     def usual_pause_s(self) -> float | None:
         """Return the median interval between recent commits, or None if too few were seen."""
-        newest = self.moves[-HABIT:]
-        if len(newest) < LEAST_MOVES:
+        newest = self.moves[-RECENT_COMMITS:]
+        if len(newest) < MIN_COMMITS:
             return None
         return median(after.at - before.at for before, after in pairwise(newest))
 
     @property
     def usual_step(self) -> int:
         """Return the median number of records per recent commit, or 0 if unknown."""
-        newest = self.moves[-HABIT:]
+        newest = self.moves[-RECENT_COMMITS:]
         return (
             round(median(after.offset - before.offset for before, after in pairwise(newest)))
             if newest[1:]
@@ -187,13 +187,13 @@ class PartFacts:
         if pause is None:
             # One pause is not a pattern, but it shows that the group may take that long.
             one_pause = self.moves[-1].at - self.moves[0].at if self.moves else 0.0
-            reads_s = max(UNKNOWN_PATIENCE_S, _PAUSE_FACTOR * one_pause)
+            reads_s = max(DEFAULT_STALL_TIMEOUT_S, _PAUSE_FACTOR * one_pause)
         else:
-            reads_s = max(LEAST_PATIENCE_S, _PAUSE_FACTOR * pause)
-        reads_s = min(MOST_PATIENCE_S, reads_s)
+            reads_s = max(MIN_STALL_TIMEOUT_S, _PAUSE_FACTOR * pause)
+        reads_s = min(MAX_STALL_TIMEOUT_S, reads_s)
         if self.owner is None:
             return reads_s
-        session_s = SESSION_S if self.owner.session_s is None else self.owner.session_s
+        session_s = DEFAULT_SESSION_TIMEOUT_S if self.owner.session_s is None else self.owner.session_s
         return max(reads_s, session_s + (_USUAL_PAUSE_S if pause is None else pause) + _DETECTION_DELAY_S)
 
     @property
@@ -245,9 +245,9 @@ class GroupFacts:
     members: tuple[Member, ...] = ()
     rosters: tuple[Roster, ...] = ()
     """The membership history, oldest first, including the current members."""
-    parts: tuple[PartFacts, ...] = ()
+    parts: tuple[PartitionFacts, ...] = ()
     """The partitions, sorted by topic and index."""
-    troubles: tuple[BrokerTrouble, ...] = ()
+    troubles: tuple[BrokerIssue, ...] = ()
     is_awaited: bool = False
     """Whether a broker just failed to respond and may only be busy, or the coordinator has just changed."""
     unknown: Mapping[str, str] = field(default_factory=dict)

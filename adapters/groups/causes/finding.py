@@ -26,7 +26,7 @@ class LagCause(StrEnum):
 
 
 @frozen
-class StandsStill:
+class StuckRecordEvidence:
     """The evidence that a consumer is stuck on a record (`stuck-record`)."""
 
     unread: int
@@ -44,7 +44,7 @@ class StandsStill:
 
 
 @frozen
-class HeldUp:
+class OpenTransactionEvidence:
     """The evidence that an open transaction blocks a partition (`open-transaction`)."""
 
     transaction: OpenTransaction
@@ -53,7 +53,7 @@ class HeldUp:
 
 
 @frozen
-class Left:
+class MemberChurnEvidence:
     """The evidence that a member repeatedly leaves the group (`members-come-and-go`)."""
 
     who: str
@@ -64,7 +64,7 @@ class Left:
 
 
 @frozen
-class FallsBehind:
+class ThroughputEvidence:
     """The evidence that records are produced faster than they are consumed.
 
     It is used for `too-slow`, `too-few-members` and `hot-partition`. Rates are records per second on the
@@ -84,7 +84,7 @@ class FallsBehind:
 
 
 @frozen
-class Nobody:
+class NoMembersEvidence:
     """The evidence that no member consumes the unread records (`no-members`)."""
 
     unread: int
@@ -93,7 +93,7 @@ class Nobody:
 
 
 @frozen
-class BrokerFails:
+class BrokerEvidence:
     """The evidence that a failed broker blocks the group (`broker-trouble`)."""
 
     broker: int | None
@@ -101,7 +101,7 @@ class BrokerFails:
 
 
 @frozen
-class GoesOn:
+class RebalanceEvidence:
     """The evidence that a rebalance is taking too long (`rebalancing`)."""
 
     state: str
@@ -112,7 +112,7 @@ class GoesOn:
 
 
 @frozen
-class Lost:
+class LostRecordsEvidence:
     """The evidence that retention has deleted unread records, or is about to (`records-lost`)."""
 
     count: int
@@ -124,7 +124,7 @@ class Lost:
 
 
 @frozen
-class Beyond:
+class BeyondEndEvidence:
     """The evidence that a committed offset is beyond the end of its partition (`beyond-end`)."""
 
     committed: int
@@ -132,7 +132,7 @@ class Beyond:
 
 
 Evidence = (
-    StandsStill | HeldUp | Left | FallsBehind | Nobody | BrokerFails | GoesOn | Lost | Beyond
+    StuckRecordEvidence | OpenTransactionEvidence | MemberChurnEvidence | ThroughputEvidence | NoMembersEvidence | BrokerEvidence | RebalanceEvidence | LostRecordsEvidence | BeyondEndEvidence
 )  # fmt: skip
 
 

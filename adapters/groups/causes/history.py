@@ -8,16 +8,16 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import Final
 
-from ktui.adapters.groups.causes.facts import HABIT, OffsetMove, Roster
-from ktui.adapters.groups.causes.offsets import BACK_S
+from ktui.adapters.groups.causes.facts import RECENT_COMMITS, OffsetMove, Roster
+from ktui.adapters.groups.causes.offsets import LOOKBACK_S
 from ktui.adapters.groups.causes.restless import WINDOW_S
-from ktui.adapters.groups.model import MOVING_STATES, GroupDescription, Member
+from ktui.adapters.groups.model import REBALANCING_STATES, GroupDescription, Member
 
-KEPT_S: Final = BACK_S[0]
+HISTORY_WINDOW_S: Final = LOOKBACK_S[0]
 """The length of the history from which rates are computed. A large group makes thousands of commits in this time."""
 
 
-class PartHistory:
+class GroupPartitionHistory:
     """The recent commits and end offsets of one partition."""
 
     def __init__(self, seen_from: float) -> None:
@@ -43,8 +43,8 @@ class PartHistory:
                 self.moves.append(OffsetMove(at, offset))
             self.committed = offset
         self._was_polled = True
-        old = bisect_left(self.moves, at - KEPT_S, key=attrgetter("at"))
-        del self.moves[: max(0, min(old, len(self.moves) - HABIT))]
+        old = bisect_left(self.moves, at - HISTORY_WINDOW_S, key=attrgetter("at"))
+        del self.moves[: max(0, min(old, len(self.moves) - RECENT_COMMITS))]
 
     def take_end(self, end: OffsetMove) -> None:
         """Record the current end offset, and drop expired samples."""
@@ -55,7 +55,7 @@ class PartHistory:
             ends[-1] = end
         else:
             ends.append(end)
-        oldest = end.at - KEPT_S
+        oldest = end.at - HISTORY_WINDOW_S
         while len(ends) > 2 and ends[1].at <= oldest:
             del ends[0]
         if ends[0].at < oldest and ends[0].offset == ends[1].offset:
@@ -91,8 +91,8 @@ class MemberHistory:
 
     def take(self, at: float, seen: GroupDescription) -> None:
         """Record the members and rebalance state that the coordinator reported at time `at`."""
-        self._add_roster(Roster(at, names(seen.members)))
-        if seen.state not in MOVING_STATES:
+        self._add_roster(Roster(at, member_identities(seen.members)))
+        if seen.state not in REBALANCING_STATES:
             self.moving_since = None
         elif self.moving_since is None:
             self.moving_since = at
@@ -105,7 +105,7 @@ class MemberHistory:
             del self.rosters[0]
 
 
-def names(members: Iterable[Member]) -> Mapping[str, str]:
+def member_identities(members: Iterable[Member]) -> Mapping[str, str]:
     """Map each member ID, which changes on every join, to a stable identity: the instance ID, or the client ID
     and host.
     """

@@ -14,34 +14,34 @@ from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.partitions import Column, column, partition_at
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, NotSupported, RequestError
-from ktui.adapters.common.steps import StepPace, Steps, in_steps
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.groups.causes.closer import PartitionInspector
-from ktui.adapters.groups.causes.facts import BrokerTrouble, GroupFacts, OffsetMove, PartFacts, Roster
-from ktui.adapters.groups.causes.history import MemberHistory, PartHistory, names
-from ktui.adapters.groups.causes.offsets import Bounds, bounds, past_ends
-from ktui.adapters.groups.causes.unsettled import LONGEST_S, is_unsettled
-from ktui.adapters.groups.ends import Parts, by_leaders
-from ktui.adapters.groups.model import GroupListed, GroupType, Member
-from ktui.adapters.groups.one_look import GroupReader, no_such_group
+from ktui.adapters.groups.causes.facts import BrokerIssue, GroupFacts, OffsetMove, PartitionFacts, Roster
+from ktui.adapters.groups.causes.history import GroupPartitionHistory, MemberHistory, member_identities
+from ktui.adapters.groups.causes.offsets import PartitionBounds, fetch_bounds, fetch_past_ends
+from ktui.adapters.groups.causes.unsettled import MAX_INSPECTION_S, is_inconclusive
+from ktui.adapters.groups.ends import Parts, group_by_leader_async
+from ktui.adapters.groups.model import GroupListing, GroupType, Member
+from ktui.adapters.groups.one_look import GroupReader, group_not_found_error
 from ktui.adapters.groups.past.commits import Commits
-from ktui.adapters.groups.past.log_reading import ReadLimits, read_past
-from ktui.adapters.groups.past.model import GroupPast
+from ktui.adapters.groups.past.log_reading import ReadLimits, read_group_log
+from ktui.adapters.groups.past.model import GroupLog
 from ktui.adapters.groups.past.partition_of import OFFSETS, partition_of
-from ktui.adapters.groups.reading import GroupTold, read_groups
+from ktui.adapters.groups.reading import GroupReport, read_groups
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.aliases import method_aliases
 
 T = TypeVar("T")
 
-SILENT_S: Final = 12.0
+UNRESPONSIVE_GRACE_S: Final = 12.0
 """A broker that is unresponsive for less than this time may only be busy or restarting."""
 PERIOD_S: Final = 1.0
 """The interval between polls."""
-UNSEEN_S: Final = 20.0
+MAX_POLL_GAP_S: Final = 20.0
 """The gap between polls after which the commit log is read again. Otherwise missed commits would appear new."""
 _MEMBERS: Final = "members"
 _OFFSETS: Final = "offsets"
@@ -56,13 +56,13 @@ class _PollState:
     now: float
     snapshot: ClusterSnapshot
     owners: Mapping[TopicPartition, Member] = field(default_factory=dict)
-    bounds: dict[TopicPartition, Bounds] = field(default_factory=dict)
-    troubles: list[BrokerTrouble] = field(default_factory=list)
+    bounds: dict[TopicPartition, PartitionBounds] = field(default_factory=dict)
+    troubles: list[BrokerIssue] = field(default_factory=list)
     is_awaited: bool = False
 
 
 @method_aliases(look="poll")
-class Inspection:
+class GroupInspection:
     """An ongoing inspection that collects facts about one group. `snapshot` returns the latest cluster metadata."""
 
     def __init__(
@@ -73,11 +73,11 @@ class Inspection:
         self._client = KafkaClient(pool, timeout_s=timeout_s)
         self._snapshot = snapshot
         self._timeout_s = timeout_s
-        self._listed: GroupListed | None = None
+        self._listed: GroupListing | None = None
         self._began_at = self._polled_at = time.time()
         self._commits_from = self._began_at
         """The time from which all commits are known."""
-        self._parts: dict[TopicPartition, PartHistory] = {}
+        self._parts: dict[TopicPartition, GroupPartitionHistory] = {}
         self._members = MemberHistory()
         self._unknown: dict[str, str] = {}
         self._unresponsive_since: dict[tuple[int | None, bool], float] = {}
@@ -89,7 +89,7 @@ class Inspection:
     async def poll(self) -> GroupFacts:
         """Poll the group and return its facts. Raises AdapterError if it does not exist or no broker lists it."""
         state = _PollState(time.time(), self._snapshot())
-        if self._listed is None or state.now - self._polled_at > UNSEEN_S:
+        if self._listed is None or state.now - self._polled_at > MAX_POLL_GAP_S:
             self._listed = await self._find_group(state)
             if self._listed is not None:
                 await self._load_history(await self._query_coordinator(state, self._listed))
@@ -104,10 +104,12 @@ class Inspection:
                 troubles=tuple(state.troubles),
                 is_awaited=state.is_awaited,
             )
-        keys = await in_steps(self._store_report(state, report))
+        keys = await run_steps(self._store_report(state, report))
         await self._query_leaders(state, keys)
         await self._recheck_lost_offsets(state, group, report)
-        parts: Sequence[PartFacts] = await in_steps(self._build_all_partition_facts(state, report, keys))
+        parts: Sequence[PartitionFacts] = await run_steps(
+            self._build_all_partition_facts(state, report, keys)
+        )
         parts, unknown = await self._inspector.inspect(state.snapshot, parts, self._members.changed_at)
         description, self._polled_at = report.seen, time.time()
         return GroupFacts(
@@ -128,60 +130,60 @@ class Inspection:
         )
 
     async def until_settled(
-        self, longest_s: float = LONGEST_S, *, waits: Callable[[], None] = lambda: None
+        self, longest_s: float = MAX_INSPECTION_S, *, waits: Callable[[], None] = lambda: None
     ) -> GroupFacts:
         """Poll every second until the diagnosis is conclusive or `longest_s` has passed, and return the facts.
 
         `waits` is called once if more than one poll is needed. Raises AdapterError.
         """
         facts = await self.poll()
-        if is_unsettled(facts) and longest_s:
+        if is_inconclusive(facts) and longest_s:
             waits()
-        while is_unsettled(facts) and facts.watched_s < longest_s:
+        while is_inconclusive(facts) and facts.watched_s < longest_s:
             await asyncio.sleep(PERIOD_S)
             facts = await self.poll()
         return facts
 
     # The coordinator
 
-    async def _find_group(self, state: _PollState) -> GroupListed | None:
+    async def _find_group(self, state: _PollState) -> GroupListing | None:
         """Return the group's listing, or None if its coordinator has failed. Raises RequestError if it does not
         exist.
         """
         reader = GroupReader(self._pool, state.snapshot, timeout_s=self._timeout_s)
         found = (await reader.list_all()).get(self.group)
         if found is None:
-            issue = coordinator_trouble(state.snapshot, self.group, reader.faults)
+            issue = coordinator_issue(state.snapshot, self.group, reader.faults)
             if issue is None:
-                raise no_such_group(self.group, reader.faults)
+                raise group_not_found_error(self.group, reader.faults)
             if issue.part is not None or not self._may_be_busy(state, issue.broker, is_coordinator=True):
                 state.troubles.append(issue)
         return found
 
-    async def _load_history(self, report: GroupTold | None) -> None:
+    async def _load_history(self, report: GroupReport | None) -> None:
         """Load the commits and members from before the first poll. If they cannot be read, only polls provide
         history.
 
         `report` holds the offsets from before the log was read. Those that are not in the log are older than
         it.
         """
-        past = await read_past(self._pool, self.group, limits=_HISTORY_LIMITS)
+        past = await read_group_log(self._pool, self.group, limits=_HISTORY_LIMITS)
         if past.whole_from is None:
             self._unknown[_HISTORY] = past.reason or "no history could be read"
             return
         self._unknown.pop(_HISTORY, None)
         self._commits_from = past.whole_from / 1000
         self._members.take_past(past_rosters(past), past_sessions(past))
-        await in_steps(self._store_past_commits(past, {} if report is None else report.offsets or {}))
+        await run_steps(self._store_past_commits(past, {} if report is None else report.offsets or {}))
 
-    def _store_past_commits(self, past: GroupPast, offsets: CommittedOffsets) -> Steps[None]:
+    def _store_past_commits(self, past: GroupLog, offsets: CommittedOffsets) -> Steps[None]:
         """Rebuild each partition's commit history from the commit log and the current offsets."""
-        pace = StepPace()
+        pace = StepTimer()
         for key in past.commits.keys() | offsets.keys():
             before = self._parts.get(key)
-            history = self._parts[key] = PartHistory(self._commits_from)
+            history = self._parts[key] = GroupPartitionHistory(self._commits_from)
             if key in past.commits:
-                history.take_past(past_moves(past.commits[key]))
+                history.take_past(commits_as_moves(past.commits[key]))
             else:
                 history.take_committed(self._commits_from, offsets[key].offset)
             if before is not None:
@@ -192,7 +194,7 @@ class Inspection:
                 yield
                 pace.restart()
 
-    async def _query_coordinator(self, state: _PollState, group: GroupListed) -> GroupTold | None:
+    async def _query_coordinator(self, state: _PollState, group: GroupListing) -> GroupReport | None:
         """Return the coordinator's report on the group, or None if the request fails.
 
         If it fails or the group has moved, the next poll looks up the coordinator again.
@@ -209,7 +211,7 @@ class Inspection:
             return replace(report, seen=self._members.with_sessions(report.seen))
         return report
 
-    def _store_report(self, state: _PollState, report: GroupTold) -> Steps[set[TopicPartition]]:
+    def _store_report(self, state: _PollState, report: GroupReport) -> Steps[set[TopicPartition]]:
         """Add the coordinator's report to the history, and return the partitions that are committed or assigned."""
         for what in (_MEMBERS, _OFFSETS):
             self._unknown.pop(what, None)
@@ -223,18 +225,20 @@ class Inspection:
         if report.seen is not None and report.offsets is not None:
             for gone in self._parts.keys() - keys:
                 del self._parts[gone]
-        pace = StepPace()
+        pace = StepTimer()
         for key in keys:
             committed = (report.offsets or {}).get(key)
             seen_from = self._commits_from if committed is None else state.now
-            history = self._parts.setdefault(key, PartHistory(seen_from))
+            history = self._parts.setdefault(key, GroupPartitionHistory(seen_from))
             history.take_committed(state.now, None if committed is None else committed.offset)
             if pace.is_over():
                 yield
                 pace.restart()
         return keys
 
-    async def _recheck_lost_offsets(self, state: _PollState, group: GroupListed, report: GroupTold) -> None:
+    async def _recheck_lost_offsets(
+        self, state: _PollState, group: GroupListing, report: GroupReport
+    ) -> None:
         """Fetch the committed offsets again if they appear to be before the log start, to rule out a false loss.
 
         A client that deletes what it has read, as Kafka Streams does, commits first and so only appears to lose
@@ -254,31 +258,33 @@ class Inspection:
 
     async def _query_leaders(self, state: _PollState, keys: set[TopicPartition]) -> None:
         """Fetch the partitions' offsets from all their leaders, and record the partitions that have no leader."""
-        leaders = await by_leaders(state.snapshot.topics, keys)
+        leaders = await group_by_leader_async(state.snapshot.topics, keys)
         await asyncio.gather(*(self._query_leader(state, leader, parts) for leader, parts in leaders.items()))
-        state.troubles += leaderless(state.snapshot, keys)
+        state.troubles += leaderless_issues(state.snapshot, keys)
 
     async def _query_leader(self, state: _PollState, leader: int, parts: Parts) -> None:
         """Fetch the start, end and last stable offsets from one leader, and the past end offsets of new partitions."""
         link = self._client.link(ApiKey.LIST_OFFSETS, leader)
         keys = [(topic, index) for topic, indexes in parts.items() for index in indexes]
-        offsets = await self._try_request(state, leader, bounds(link, parts), keys)
+        offsets = await self._try_request(state, leader, fetch_bounds(link, parts), keys)
         if offsets is None:
             return
         state.bounds |= offsets
         now = time.time()
-        new = await in_steps(self._store_end_offsets(now, offsets))
+        new = await run_steps(self._store_end_offsets(now, offsets))
         if new:
             new_parts = {topic: [i for i in indexes if (topic, i) in new] for topic, indexes in parts.items()}
-            before = await self._try_request(state, leader, past_ends(link, new_parts, now, offsets), keys)
+            before = await self._try_request(
+                state, leader, fetch_past_ends(link, new_parts, now, offsets), keys
+            )
             for key, moves in (before or {}).items():
                 self._parts[key].take_past_ends(moves)
 
     def _store_end_offsets(
-        self, now: float, offsets: Mapping[TopicPartition, Bounds]
+        self, now: float, offsets: Mapping[TopicPartition, PartitionBounds]
     ) -> Steps[set[TopicPartition]]:
         """Add the end offsets to the history, and return the partitions that had none before."""
-        new, pace = set(), StepPace()
+        new, pace = set(), StepTimer()
         for key, bound in offsets.items():
             history = self._parts[key]
             if not history.ends:
@@ -301,7 +307,7 @@ class Inspection:
             self._unresponsive_since.pop((broker, parts is None), None)
             self._unknown.pop(f"offsets from broker {broker}", None)
             return result
-        except (NotSupported, RequestError) as error:
+        except (NotSupportedError, RequestError) as error:
             self._unknown[f"offsets from broker {broker}"] = str(error)
             return None
         except AdapterError as error:
@@ -311,7 +317,7 @@ class Inspection:
                 (candidate.since for candidate in state.snapshot.brokers if candidate.id == broker), None
             )
             affected: Sequence[TopicPartition | None] = parts or [None]
-            state.troubles += [BrokerTrouble(broker, str(error), since, part) for part in affected]
+            state.troubles += [BrokerIssue(broker, str(error), since, part) for part in affected]
             return None
 
     def _may_be_busy(self, state: _PollState, broker: int | None, *, is_coordinator: bool) -> bool:
@@ -320,15 +326,17 @@ class Inspection:
         One missed response is not enough.
         """
         now = time.time()
-        is_recent = now - self._unresponsive_since.setdefault((broker, is_coordinator), now) < SILENT_S
+        is_recent = (
+            now - self._unresponsive_since.setdefault((broker, is_coordinator), now) < UNRESPONSIVE_GRACE_S
+        )
         state.is_awaited |= is_recent
         return is_recent
 
     def _build_all_partition_facts(
-        self, state: _PollState, report: GroupTold, keys: set[TopicPartition]
-    ) -> Steps[list[PartFacts]]:
+        self, state: _PollState, report: GroupReport, keys: set[TopicPartition]
+    ) -> Steps[list[PartitionFacts]]:
         """Build the facts of these partitions incrementally, sorted by topic and index."""
-        parts, pace = [], StepPace()
+        parts, pace = [], StepTimer()
         for key in sorted(keys):
             parts.append(self._build_partition_facts(state, report, key))
             if pace.is_over():
@@ -336,11 +344,13 @@ class Inspection:
                 pace.restart()
         return parts
 
-    def _build_partition_facts(self, state: _PollState, report: GroupTold, key: TopicPartition) -> PartFacts:
+    def _build_partition_facts(
+        self, state: _PollState, report: GroupReport, key: TopicPartition
+    ) -> PartitionFacts:
         """Build one partition's facts from the current poll and its history."""
         committed, history = (report.offsets or {}).get(key), self._parts[key]
         start, end, stable = state.bounds.get(key, (None, None, None))
-        return PartFacts(
+        return PartitionFacts(
             *key,
             None if committed is None else committed.offset,
             start,
@@ -355,21 +365,21 @@ class Inspection:
 
 
 # Conversion of commit log entries to the types that polling produces
-def past_moves(commits: Commits) -> Iterator[OffsetMove]:
+def commits_as_moves(commits: Commits) -> Iterator[OffsetMove]:
     """Convert logged commits to `OffsetMove` values, oldest first, skipping deletions."""
     return (OffsetMove(commit.at_ms / 1000, commit.offset) for commit in commits if commit.offset is not None)
 
 
-def past_rosters(past: GroupPast) -> list[Roster]:
+def past_rosters(past: GroupLog) -> list[Roster]:
     """Return a roster for each generation whose members are known."""
     return [
-        Roster(generation.at_ms / 1000, names(generation.members))
+        Roster(generation.at_ms / 1000, member_identities(generation.members))
         for generation in past.generations
         if generation.members is not None
     ]
 
 
-def past_sessions(past: GroupPast) -> dict[str, float]:
+def past_sessions(past: GroupLog) -> dict[str, float]:
     """Return each past member's session timeout in seconds, by member ID."""
     return {
         member.id: member.session_s
@@ -380,7 +390,7 @@ def past_sessions(past: GroupPast) -> dict[str, float]:
 
 
 # Unavailable brokers that a group needs, according to the cluster metadata
-def leaderless(snapshot: ClusterSnapshot, keys: Collection[TopicPartition]) -> Iterator[BrokerTrouble]:
+def leaderless_issues(snapshot: ClusterSnapshot, keys: Collection[TopicPartition]) -> Iterator[BrokerIssue]:
     """Yield an issue for each of these partitions that has no leader, naming its unavailable replica."""
     for name, topic_keys in groupby(sorted(keys), itemgetter(0)):
         topic = snapshot.topics.get(name)
@@ -392,7 +402,7 @@ def leaderless(snapshot: ClusterSnapshot, keys: Collection[TopicPartition]) -> I
                 yield _leaderless_issue(snapshot, topic, index)
 
 
-def _leaderless_issue(snapshot: ClusterSnapshot, topic: Topic, index: int) -> BrokerTrouble:
+def _leaderless_issue(snapshot: ClusterSnapshot, topic: Topic, index: int) -> BrokerIssue:
     """Build the issue for a leaderless partition, blaming the replica that went down last, if any."""
     key = topic.name, index
     replicas = partition_at(topic.table, index).replicas
@@ -400,14 +410,14 @@ def _leaderless_issue(snapshot: ClusterSnapshot, topic: Topic, index: int) -> Br
         broker for broker in snapshot.brokers if broker.id in replicas and broker.state is not BrokerState.UP
     ]
     if not missing:
-        return BrokerTrouble(None, "no replica is eligible to be leader", None, key)
+        return BrokerIssue(None, "no replica is eligible to be leader", None, key)
     latest = max(missing, key=lambda broker: broker.since or 0)
-    return BrokerTrouble(latest.id, "it hosts the partition and is unavailable", latest.since, key)
+    return BrokerIssue(latest.id, "it hosts the partition and is unavailable", latest.since, key)
 
 
-def coordinator_trouble(
-    snapshot: ClusterSnapshot, group: str, faults: Sequence[Fault]
-) -> BrokerTrouble | None:
+def coordinator_issue(
+    snapshot: ClusterSnapshot, group: str, faults: Sequence[ReadFailure]
+) -> BrokerIssue | None:
     """Return the coordinator failure that explains why no broker lists the group, or None if there is none.
 
     Either its partition of `__consumer_offsets` has no leader, or that leader does not respond.
@@ -421,4 +431,4 @@ def coordinator_trouble(
         return _leaderless_issue(snapshot, topic, index)
     reason = next((fault.reason for fault in faults if fault.where == f"broker {leader}"), None)
     since = next((broker.since for broker in snapshot.brokers if broker.id == leader), None)
-    return None if reason is None else BrokerTrouble(leader, reason, since)
+    return None if reason is None else BrokerIssue(leader, reason, since)

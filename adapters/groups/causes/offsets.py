@@ -11,12 +11,12 @@ from ktui.adapters.client.types import OffsetSpec, TopicPartition
 from ktui.adapters.groups.causes.facts import OffsetMove
 from ktui.adapters.groups.ends import Parts
 
-BACK_S: Final = (320, 160, 80, 40, 20, 10, 5)
+LOOKBACK_S: Final = (320, 160, 80, 40, 20, 10, 5)
 """The times at which past end offsets are looked up, in seconds before now."""
 _NO_LATER_RECORD: Final = -1
 
 
-class Bounds(NamedTuple):
+class PartitionBounds(NamedTuple):
     """The start, end and last stable offsets of one partition."""
 
     start: int
@@ -24,7 +24,7 @@ class Bounds(NamedTuple):
     stable: int
 
 
-async def bounds(link: Link, parts: Parts) -> dict[TopicPartition, Bounds]:
+async def fetch_bounds(link: Link, parts: Parts) -> dict[TopicPartition, PartitionBounds]:
     """Fetch the start, end and last stable offsets, omitting partitions with an error. Raises AdapterError.
 
     The end offset is fetched before the last stable offset. Otherwise, records written in between would look
@@ -34,21 +34,21 @@ async def bounds(link: Link, parts: Parts) -> dict[TopicPartition, Bounds]:
     ends = await known_offsets(link, parts, OffsetSpec.LATEST)
     stable = await known_offsets(link, parts, OffsetSpec.LATEST, reads_committed=True)
     return {
-        key: Bounds(starts[key], end, min(end, stable[key]))
+        key: PartitionBounds(starts[key], end, min(end, stable[key]))
         for key, end in ends.items()
         if key in starts and key in stable
     }
 
 
-async def past_ends(
-    link: Link, parts: Parts, now: float, known: Mapping[TopicPartition, Bounds]
+async def fetch_past_ends(
+    link: Link, parts: Parts, now: float, known: Mapping[TopicPartition, PartitionBounds]
 ) -> dict[TopicPartition, list[OffsetMove]]:
     """Fetch each partition's end offsets at the `LOOKBACK_S` times, using record timestamps. Raises AdapterError.
 
     Times that may precede the oldest retained record are omitted.
     """
     found: dict[TopicPartition, list[OffsetMove]] = {}
-    for back_s in BACK_S:
+    for back_s in LOOKBACK_S:
         at = now - back_s
         for key, offset in (await known_offsets(link, parts, round(at * 1000))).items():
             start, end, _ = known[key]

@@ -12,10 +12,10 @@ from itertools import pairwise
 from statistics import median
 from typing import Final, NamedTuple
 
-from ktui.adapters.groups.causes.facts import LEAST_MOVES, PartFacts
+from ktui.adapters.groups.causes.facts import MIN_COMMITS, PartitionFacts
 
 WINDOW_S: Final = 300.0
-LEAST_S: Final = 6.0
+MIN_WINDOW_S: Final = 6.0
 """The shortest span of commits from which rates are computed."""
 BEHIND_S: Final = 10.0
 """The time lag that counts as being behind. A smaller one may be a single batch."""
@@ -26,7 +26,7 @@ _SAME_COMMIT_S: Final = 0.2
 """Commits for several partitions within this time count as one commit."""
 
 
-class Pace(NamedTuple):
+class MemberThroughput(NamedTuple):
     """The produce and consume rates, in records per second, of a member that keeps falling behind."""
 
     written: float
@@ -35,13 +35,13 @@ class Pace(NamedTuple):
     """The last time when the member had almost no lag, or None if that precedes the known history."""
 
 
-def falling_behind(parts: Sequence[PartFacts], now: float) -> Pace | None:
+def throughput_if_falling_behind(parts: Sequence[PartitionFacts], now: float) -> MemberThroughput | None:
     """Return a member's rates if its lag keeps growing, or None if it keeps up, catches up or cannot be evaluated."""
-    timestamps = commit_moments(parts, now)
-    if not has_pace(timestamps):
+    timestamps = commit_times(parts, now)
+    if not has_enough_commits(timestamps):
         return None
     pauses = [after - before for before, after in pairwise(timestamps)]
-    if max(behind_s(part, now) for part in parts) < max(BEHIND_S, 2 * median(pauses)):
+    if max(time_lag_s(part, now) for part in parts) < max(BEHIND_S, 2 * median(pauses)):
         return None
     lags = [_lag_at(parts, at) for at in _evenly_spaced(timestamps)]
     if any(after <= before for before, after in pairwise(lags)):
@@ -51,26 +51,26 @@ def falling_behind(parts: Sequence[PartFacts], now: float) -> Pace | None:
     written = read + (lags[-1] - lags[0]) / (last - first)
     if lags[-1] - lags[0] <= written * max(pauses):
         return None
-    negligible_lag = written * LEAST_S
+    negligible_lag = written * MIN_WINDOW_S
     since = max(
         (at for at in _evenly_spaced(timestamps, _MAX_POINTS) if _lag_at(parts, at) <= negligible_lag),
         default=None,
     )
-    return Pace(written, read, since)
+    return MemberThroughput(written, read, since)
 
 
-def has_pace(moments: Sequence[float]) -> bool:
+def has_enough_commits(moments: Sequence[float]) -> bool:
     """Return whether these commit times are numerous enough, and span enough time, to compute rates."""
-    return len(moments) >= LEAST_MOVES and moments[-1] - moments[0] >= LEAST_S
+    return len(moments) >= MIN_COMMITS and moments[-1] - moments[0] >= MIN_WINDOW_S
 
 
-def may_fall_behind(parts: Sequence[PartFacts], moments: Sequence[float]) -> bool:
+def may_fall_behind(parts: Sequence[PartitionFacts], moments: Sequence[float]) -> bool:
     """Return whether the lag after the last commit exceeds both that after the first and a few seconds of writes."""
     lag = _lag_at(parts, moments[-1])
     return lag > max(_lag_at(parts, moments[0]), _NEGLIGIBLE_LAG_S * sum(map(written_per_s, parts)))
 
 
-def commit_moments(parts: Sequence[PartFacts], now: float) -> list[float]:
+def commit_times(parts: Sequence[PartitionFacts], now: float) -> list[float]:
     """Return the times of a member's recent commits, as far back as the partitions' end offsets are known."""
     first = max([now - WINDOW_S, *(part.ends[0].at for part in parts if part.ends)])
     found: list[float] = []
@@ -82,7 +82,7 @@ def commit_moments(parts: Sequence[PartFacts], now: float) -> list[float]:
     return found
 
 
-def behind_s(part: PartFacts, now: float) -> float:
+def time_lag_s(part: PartitionFacts, now: float) -> float:
     """Return how long ago the partition's end offset was at the group's current position, or 0 if unknown."""
     position = part.position
     if position is None or not part.lag or not part.ends or part.ends[-1].offset <= position:
@@ -94,7 +94,7 @@ def behind_s(part: PartFacts, now: float) -> float:
     return now - part.ends[0].at
 
 
-def written_per_s(part: PartFacts) -> float:
+def written_per_s(part: PartitionFacts) -> float:
     """Return the partition's average produce rate over the known history, in records per second."""
     if len(part.ends) < 2:
         return 0.0
@@ -112,18 +112,18 @@ def _evenly_spaced(timestamps: Sequence[float], max_points: int = _POINTS) -> li
     )
 
 
-def _lag_at(parts: Sequence[PartFacts], at: float) -> float:
+def _lag_at(parts: Sequence[PartitionFacts], at: float) -> float:
     """Return the total lag of the partitions at a given time."""
     ends = sum(part.end_at(at) or 0 for part in parts if part.ends)
     return ends - _total_committed_at(parts, at)
 
 
-def _total_committed_at(parts: Sequence[PartFacts], at: float) -> int:
+def _total_committed_at(parts: Sequence[PartitionFacts], at: float) -> int:
     """Return the sum of the partitions' committed offsets at a given time."""
     return sum(_committed_at(part, at) for part in parts if part.ends)
 
 
-def _committed_at(part: PartFacts, at: float) -> int:
+def _committed_at(part: PartitionFacts, at: float) -> int:
     """Return the committed offset at a given time. Earlier times are approximated by the first known commit."""
     after = bisect_right(part.moves, at, key=lambda move: move.at)
     if part.moves:

@@ -12,11 +12,17 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from ktui.adapters.groups.causes.facts import GroupFacts, PartFacts
-from ktui.adapters.groups.causes.finding import FallsBehind, Finding, LagCause
-from ktui.adapters.groups.causes.pace import BEHIND_S, Pace, behind_s, falling_behind, written_per_s
-from ktui.adapters.groups.causes.restless import restless
-from ktui.adapters.groups.causes.standing import held_together, is_left, stuck
+from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
+from ktui.adapters.groups.causes.finding import Finding, LagCause, ThroughputEvidence
+from ktui.adapters.groups.causes.pace import (
+    BEHIND_S,
+    MemberThroughput,
+    throughput_if_falling_behind,
+    time_lag_s,
+    written_per_s,
+)
+from ktui.adapters.groups.causes.restless import flapping_members
+from ktui.adapters.groups.causes.standing import exceeds_stall_timeout, partitions_by_member, stuck_partitions
 from ktui.aliases import method_aliases
 
 _HOT_RATE_FACTOR: Final = 3.0
@@ -27,7 +33,7 @@ _HOT_KEY_SHARE: Final = 0.5
 """A key is reported if at least this fraction of the records have it."""
 
 
-class TopicPace(NamedTuple):
+class TopicLoad(NamedTuple):
     """The partition count, produce rate and lag of a topic, over the partitions that the group consumes."""
 
     partitions: int
@@ -36,18 +42,18 @@ class TopicPace(NamedTuple):
 
 
 @method_aliases(late="lagging_partitions")
-class Slow(NamedTuple):
+class SlowMember(NamedTuple):
     """A member that is falling behind, with those of its partitions that receive writes."""
 
-    parts: Sequence[PartFacts]
-    pace: Pace
+    parts: Sequence[PartitionFacts]
+    pace: MemberThroughput
 
-    def lagging_partitions(self, now: float) -> list[PartFacts]:
+    def lagging_partitions(self, now: float) -> list[PartitionFacts]:
         """Return the member's partitions with a time lag of at least `BEHIND_S`."""
-        return [part for part in self.parts if behind_s(part, now) >= BEHIND_S]
+        return [part for part in self.parts if time_lag_s(part, now) >= BEHIND_S]
 
 
-def falls_behind(facts: GroupFacts) -> Iterator[Finding]:
+def find_throughput_causes(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each hot partition, and one for all the members that lag on most of their partitions."""
     for member in _slow_members(facts):
         for part in member.lagging_partitions(facts.now):
@@ -62,7 +68,7 @@ def falls_behind(facts: GroupFacts) -> Iterator[Finding]:
 
 def _rule_for_cause(cause: LagCause) -> Callable[[GroupFacts], Iterator[Finding]]:
     """Return a rule that yields only the throughput findings with this cause."""
-    return lambda facts: (finding for finding in falls_behind(facts) if finding.cause is cause)
+    return lambda facts: (finding for finding in find_throughput_causes(facts) if finding.cause is cause)
 
 
 hot_partition = _rule_for_cause(LagCause.HOT_PARTITION)
@@ -72,28 +78,30 @@ too_slow = _rule_for_cause(LagCause.TOO_SLOW)
 
 def is_undecided(facts: GroupFacts) -> bool:
     """Return whether a member is falling behind, but on too few partitions to identify the cause yet."""
-    return bool(_slow_members(facts)) and not any(True for _ in falls_behind(facts))
+    return bool(_slow_members(facts)) and not any(True for _ in find_throughput_causes(facts))
 
 
 @lru_cache(maxsize=1)
-def _slow_members(facts: GroupFacts) -> list[Slow]:
+def _slow_members(facts: GroupFacts) -> list[SlowMember]:
     """Return the members that are falling behind, except those that are stalled for another reason.
 
     None are returned while members keep leaving and rejoining, because that also reduces throughput.
     """
-    if restless(facts.rosters, facts.now):
+    if flapping_members(facts.rosters, facts.now):
         return []
-    found, stuck_parts = [], stuck(facts)
-    for parts in held_together(facts) if facts.members else ():
+    found, stuck_parts = [], stuck_partitions(facts)
+    for parts in partitions_by_member(facts) if facts.members else ():
         active = [part for part in parts if part.transaction is None and written_per_s(part) > 0]
-        if any(part in stuck_parts for part in parts) or all(is_left(part, facts.now) for part in active):
+        if any(part in stuck_parts for part in parts) or all(
+            exceeds_stall_timeout(part, facts.now) for part in active
+        ):
             continue  # The rate before it stopped is not its real throughput.
-        if (pace := falling_behind(active, facts.now)) is not None:
-            found.append(Slow(active, pace))
+        if (pace := throughput_if_falling_behind(active, facts.now)) is not None:
+            found.append(SlowMember(active, pace))
     return found
 
 
-def _uniformly_slow_members(facts: GroupFacts) -> list[Slow]:
+def _uniformly_slow_members(facts: GroupFacts) -> list[SlowMember]:
     """Return the slow members that lag on most of their partitions, and not because of a hot partition."""
     return [
         member
@@ -104,18 +112,18 @@ def _uniformly_slow_members(facts: GroupFacts) -> list[Slow]:
 
 
 @lru_cache(maxsize=1)
-def _load_by_topic(facts: GroupFacts) -> Mapping[str, TopicPace]:
+def _load_by_topic(facts: GroupFacts) -> Mapping[str, TopicLoad]:
     """Return the partition count, produce rate and lag of each of the group's topics."""
-    by_topic: defaultdict[str, list[PartFacts]] = defaultdict(list)
+    by_topic: defaultdict[str, list[PartitionFacts]] = defaultdict(list)
     for part in facts.parts:
         by_topic[part.topic].append(part)
     return {
-        topic: TopicPace(len(parts), sum(map(written_per_s, parts)), sum(part.lag for part in parts))
+        topic: TopicLoad(len(parts), sum(map(written_per_s, parts)), sum(part.lag for part in parts))
         for topic, parts in by_topic.items()
     }
 
 
-def _is_hot(facts: GroupFacts, part: PartFacts) -> bool:
+def _is_hot(facts: GroupFacts, part: PartitionFacts) -> bool:
     """Return whether the partition has a disproportionate share of its topic's writes and lag."""
     load, written = _load_by_topic(facts)[part.topic], written_per_s(part)
     if load.partitions < 2:
@@ -124,11 +132,11 @@ def _is_hot(facts: GroupFacts, part: PartFacts) -> bool:
     return written >= _HOT_RATE_FACTOR * others and part.lag >= _HOT_SHARE_OF_LAG * load.lag
 
 
-def _hot_partition_finding(facts: GroupFacts, part: PartFacts, pace: Pace) -> Finding:
+def _hot_partition_finding(facts: GroupFacts, part: PartitionFacts, pace: MemberThroughput) -> Finding:
     """Build the finding for a hot partition, including its dominant key if it has one."""
     load = _load_by_topic(facts)[part.topic]
     hot_key = part.busy_key if part.busy_key is not None and part.busy_key.share >= _HOT_KEY_SHARE else None
-    evidence = FallsBehind(
+    evidence = ThroughputEvidence(
         pace.written,
         pace.read,
         len(facts.members),
@@ -140,19 +148,19 @@ def _hot_partition_finding(facts: GroupFacts, part: PartFacts, pace: Pace) -> Fi
     return Finding(LagCause.HOT_PARTITION, evidence, part.topic, part.index, key=key, since=pace.since)
 
 
-def _would_more_members_help(facts: GroupFacts, behind: Sequence[Slow]) -> bool:
+def _would_more_members_help(facts: GroupFacts, behind: Sequence[SlowMember]) -> bool:
     """Return whether most of the group is lagging and has partitions that new members could take over."""
     busy = _active_partitions(facts)
     lagging = sum(len(member.parts) for member in behind)
     return len(facts.members) < len(busy) <= 2 * lagging and any(len(member.parts) > 1 for member in behind)
 
 
-def _active_partitions(facts: GroupFacts) -> list[PartFacts]:
+def _active_partitions(facts: GroupFacts) -> list[PartitionFacts]:
     """Return the group's partitions that receive writes."""
     return [part for part in facts.parts if written_per_s(part) > 0]
 
 
-def _slow_members_finding(facts: GroupFacts, behind: Sequence[Slow], cause: LagCause) -> Finding:
+def _slow_members_finding(facts: GroupFacts, behind: Sequence[SlowMember], cause: LagCause) -> Finding:
     """Build a `too-slow` or `too-few-members` finding from the combined rates of the slow members."""
     written = sum(member.pace.written for member in behind)
     read = sum(member.pace.read for member in behind)
@@ -166,7 +174,7 @@ def _slow_members_finding(facts: GroupFacts, behind: Sequence[Slow], cause: LagC
     known = [since for since in starts if since is not None]
     return Finding(
         cause,
-        FallsBehind(written, read, members, partitions, needed),
+        ThroughputEvidence(written, read, members, partitions, needed),
         next(iter(topics)) if len(topics) == 1 else None,
         lagging[0][1] if len(lagging) == 1 else None,
         since=min(known) if len(known) == len(starts) else None,

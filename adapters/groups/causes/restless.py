@@ -20,7 +20,7 @@ _BACKOFF_FACTOR: Final = 3.0
 """The allowed growth of a member's absence. Supervisors wait longer before each restart, usually twice as long."""
 
 
-def restless(rosters: Sequence[Roster], now: float) -> Mapping[str, Sequence[float]]:
+def flapping_members(rosters: Sequence[Roster], now: float) -> Mapping[str, Sequence[float]]:
     """Return the departure times of each client that repeatedly leaves the group, except those that stay away.
 
     Clients with the same ID on the same host can only be counted, and each may leave once during a deployment.
@@ -38,7 +38,7 @@ def restless(rosters: Sequence[Roster], now: float) -> Mapping[str, Sequence[flo
     }
 
 
-def may_be_restless(rosters: Sequence[Roster], now: float) -> bool:
+def may_be_flapping(rosters: Sequence[Roster], now: float) -> bool:
     """Return whether a member left recently and is back or may be soon, so that churn would show shortly."""
     members = set(rosters[-1].members.values()) if rosters else set()
     return any(

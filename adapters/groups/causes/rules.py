@@ -7,22 +7,28 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.groups.causes.facts import GroupFacts, PartFacts
+from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
 from ktui.adapters.groups.causes.finding import (
-    Beyond,
-    BrokerFails,
+    BeyondEndEvidence,
+    BrokerEvidence,
     Finding,
-    GoesOn,
-    HeldUp,
     LagCause,
-    Left,
-    Lost,
-    Nobody,
-    StandsStill,
+    LostRecordsEvidence,
+    MemberChurnEvidence,
+    NoMembersEvidence,
+    OpenTransactionEvidence,
+    RebalanceEvidence,
+    StuckRecordEvidence,
 )
-from ktui.adapters.groups.causes.reading_rules import falls_behind
-from ktui.adapters.groups.causes.restless import may_be_restless, restless
-from ktui.adapters.groups.causes.standing import is_left, left_at, reads_alone, stands_still, stuck
+from ktui.adapters.groups.causes.reading_rules import find_throughput_causes
+from ktui.adapters.groups.causes.restless import flapping_members, may_be_flapping
+from ktui.adapters.groups.causes.standing import (
+    exceeds_stall_timeout,
+    is_stalled,
+    last_member_left_at,
+    stuck_partitions,
+    uses_manual_assignment,
+)
 
 REBALANCE_S: Final = 12.0
 """The duration from which a rebalance is reported. Responsive members finish one sooner."""
@@ -31,56 +37,60 @@ TRANSACTION_S: Final = 10.0
 """
 _MIN_OBSERVED_OPEN_S: Final = 5.0
 """The time for which a transaction must be observed to stay open, because broker clocks may be skewed."""
-WARNED_SHARE: Final = 0.8
+RETENTION_WARNING_SHARE: Final = 0.8
 """The fraction of the retention time or size at which unread records are about to be lost."""
 _MIN_LOSS_LAG_S: Final = 10.0
 """A group with less time lag than this loses nothing, however short the retention."""
 
 
-def judge(facts: GroupFacts) -> tuple[Finding, ...]:
+def diagnose_lag(facts: GroupFacts) -> tuple[Finding, ...]:
     """Apply all rules to the facts and return the findings, most urgent first."""
     return tuple(finding for rule in RULES for finding in rule(facts))
 
 
-def broker_trouble(facts: GroupFacts) -> Iterator[Finding]:
+def find_broker_issues(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each broker failure that affects the group."""
     for issue in facts.troubles:
         topic, partition = issue.part or (None, None)
-        evidence = BrokerFails(issue.broker, issue.reason)
+        evidence = BrokerEvidence(issue.broker, issue.reason)
         yield Finding(LagCause.BROKER_TROUBLE, evidence, topic, partition, since=issue.since)
 
 
-def records_lost(facts: GroupFacts) -> Iterator[Finding]:
+def find_lost_records(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each partition where retention has deleted unread records or is about to."""
     for part in facts.parts:
         if part.committed is None or part.start is None:
             continue
         count, unread = max(0, part.start - part.committed), part.unread
         if count:
-            lost = Lost(count, older_than=None if unread is None else unread.at)
+            lost = LostRecordsEvidence(count, older_than=None if unread is None else unread.at)
             yield _partition_finding(part, LagCause.RECORDS_LOST, lost, offset=part.committed)
         elif unread is not None and (soon := _imminent_loss(part, unread.at, facts.now)) is not None:
             yield _partition_finding(part, LagCause.RECORDS_LOST, soon, offset=unread.offset, since=unread.at)
 
 
-def _imminent_loss(part: PartFacts, written_at: float | None, now: float) -> Lost | None:
+def _imminent_loss(part: PartitionFacts, written_at: float | None, now: float) -> LostRecordsEvidence | None:
     """Return evidence if the first unread record will soon be deleted by age or by size, and otherwise None."""
     if written_at is None or now - written_at < _MIN_LOSS_LAG_S:
         return None
-    if part.retention_s is not None and now - written_at >= WARNED_SHARE * part.retention_s:
-        return Lost(0, written_at + part.retention_s)
-    return Lost(0) if part.is_among_oldest and (part.fullness or 0) >= WARNED_SHARE else None
+    if part.retention_s is not None and now - written_at >= RETENTION_WARNING_SHARE * part.retention_s:
+        return LostRecordsEvidence(0, written_at + part.retention_s)
+    return (
+        LostRecordsEvidence(0)
+        if part.is_among_oldest and (part.fullness or 0) >= RETENTION_WARNING_SHARE
+        else None
+    )
 
 
-def beyond_end(facts: GroupFacts) -> Iterator[Finding]:
+def find_offsets_beyond_end(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each partition whose committed offset is beyond its end offset."""
     for part in facts.parts:
         if part.committed is not None and part.end is not None and part.committed > part.end:
-            evidence = Beyond(part.committed, part.end)
+            evidence = BeyondEndEvidence(part.committed, part.end)
             yield _partition_finding(part, LagCause.BEYOND_END, evidence, offset=part.committed)
 
 
-def open_transaction(facts: GroupFacts) -> Iterator[Finding]:
+def find_open_transactions(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each partition that a long-running open transaction blocks."""
     for part in facts.parts:
         transaction = part.transaction
@@ -88,7 +98,7 @@ def open_transaction(facts: GroupFacts) -> Iterator[Finding]:
             continue
         yield Finding(
             LagCause.OPEN_TRANSACTION,
-            HeldUp(transaction, max(0, (part.end or 0) - transaction.offset)),
+            OpenTransactionEvidence(transaction, max(0, (part.end or 0) - transaction.offset)),
             part.topic,
             part.index,
             transaction.offset,
@@ -97,22 +107,24 @@ def open_transaction(facts: GroupFacts) -> Iterator[Finding]:
         )
 
 
-def may_end_soon(part: PartFacts, now: float) -> bool:
+def may_end_soon(part: PartitionFacts, now: float) -> bool:
     """Return whether the partition's open transaction is recent enough to belong to a healthy producer."""
     since = None if part.transaction is None else part.transaction.since
     return since is not None and (now - since < TRANSACTION_S or part.held_s < _MIN_OBSERVED_OPEN_S)
 
 
-def members_come_and_go(facts: GroupFacts) -> Iterator[Finding]:
+def find_member_churn(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each client that repeatedly leaves and rejoins the group.
 
     If all unread records are in one partition that has been stalled throughout, its next record is named as a
     possible cause.
     """
-    for identity, times in restless(facts.rosters, facts.now).items():
+    for identity, times in flapping_members(facts.rosters, facts.now).items():
         unread = [part for part in facts.parts if part.stalled_since(facts.now) is not None]
         stalled = [part for part in unread if (part.stalled_since(facts.now) or 0) <= times[0]]
-        evidence = Left(identity, len(times), facts.now - times[0], len(unread) == len(stalled) == 1)
+        evidence = MemberChurnEvidence(
+            identity, len(times), facts.now - times[0], len(unread) == len(stalled) == 1
+        )
         finding = Finding(LagCause.MEMBERS_COME_AND_GO, evidence, since=times[0])
         if evidence.is_at_one_record:
             part, record = stalled[0], stalled[0].unread
@@ -123,61 +135,61 @@ def members_come_and_go(facts: GroupFacts) -> Iterator[Finding]:
         yield finding
 
 
-def rebalancing(facts: GroupFacts) -> Iterator[Finding]:
+def find_long_rebalance(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding if a rebalance has lasted too long and member churn does not explain it."""
-    if facts.moving_since is None or restless(facts.rosters, facts.now):
+    if facts.moving_since is None or flapping_members(facts.rosters, facts.now):
         return
     lasted_s = facts.now - facts.moving_since
     if lasted_s >= REBALANCE_S:
         committed_at = max((part.moves[-1].at for part in facts.parts if part.moves), default=None)
-        evidence = GoesOn(facts.state or "", lasted_s, len(facts.members), committed_at)
+        evidence = RebalanceEvidence(facts.state or "", lasted_s, len(facts.members), committed_at)
         yield Finding(LagCause.REBALANCING, evidence, since=facts.moving_since)
 
 
-def no_members(facts: GroupFacts) -> Iterator[Finding]:
+def find_empty_group(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding if the group has unread records but no members.
 
     Consumers that assign partitions manually are not members, and count as present as long as they commit.
     """
     unread = [part for part in facts.parts if part.stalled_since(facts.now) is not None]
-    is_flapping = restless(facts.rosters, facts.now) or may_be_restless(facts.rosters, facts.now)
+    is_flapping = flapping_members(facts.rosters, facts.now) or may_be_flapping(facts.rosters, facts.now)
     if not facts.is_empty or not unread or is_flapping:
         return
-    is_manual, gone_at = reads_alone(facts), left_at(facts)
-    if is_manual and not all(stands_still(part, facts.now) for part in unread):
+    is_manual, gone_at = uses_manual_assignment(facts), last_member_left_at(facts)
+    if is_manual and not all(is_stalled(part, facts.now) for part in unread):
         return
     read_at = max((part.moves[-1].at for part in unread if part.moves), default=None)
     since = read_at if is_manual or gone_at is None else gone_at
-    yield Finding(LagCause.NO_MEMBERS, Nobody(sum(part.lag for part in unread)), since=since)
+    yield Finding(LagCause.NO_MEMBERS, NoMembersEvidence(sum(part.lag for part in unread)), since=since)
 
 
-def left_out(facts: GroupFacts) -> Iterator[Finding]:
+def find_unassigned_topics(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each topic with stalled partitions that no current member is assigned.
 
     Either the group no longer consumes the topic, or another application that shares the group is down.
     """
-    is_settled = facts.moving_since is None and not may_be_restless(facts.rosters, facts.now)
+    is_settled = facts.moving_since is None and not may_be_flapping(facts.rosters, facts.now)
     if not facts.members or not is_settled or any(member.assigned is None for member in facts.members):
         return
-    by_topic: defaultdict[str, list[PartFacts]] = defaultdict(list)
+    by_topic: defaultdict[str, list[PartitionFacts]] = defaultdict(list)
     for part in facts.parts:
-        if part.owner is None and is_left(part, facts.now):
+        if part.owner is None and exceeds_stall_timeout(part, facts.now):
             by_topic[part.topic].append(part)
     for topic, parts in by_topic.items():
-        evidence = Nobody(sum(part.lag for part in parts), has_others=True)
+        evidence = NoMembersEvidence(sum(part.lag for part in parts), has_others=True)
         read_at = max((part.moves[-1].at for part in parts if part.moves), default=None)
         partition = parts[0].index if len(parts) == 1 else None
         yield Finding(LagCause.NO_MEMBERS, evidence, topic, partition, since=read_at)
 
 
-def stuck_record(facts: GroupFacts) -> Iterator[Finding]:
+def find_stuck_records(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each partition in which a member is stuck on a record."""
-    for part, waiting in stuck(facts).items():
+    for part, waiting in stuck_partitions(facts).items():
         assert part.unread is not None
         client = None if part.owner is None else part.owner.client_id
         yield Finding(
             LagCause.STUCK_RECORD,
-            StandsStill(
+            StuckRecordEvidence(
                 part.lag,
                 client,
                 tuple(sorted(other.key for other in waiting)),
@@ -195,21 +207,26 @@ def stuck_record(facts: GroupFacts) -> Iterator[Finding]:
 
 
 def _partition_finding(
-    part: PartFacts, cause: LagCause, evidence: Lost | Beyond, *, offset: int, since: float | None = None
+    part: PartitionFacts,
+    cause: LagCause,
+    evidence: LostRecordsEvidence | BeyondEndEvidence,
+    *,
+    offset: int,
+    since: float | None = None,
 ) -> Finding:
     """Build a finding that is located at an offset of the partition."""
     return Finding(cause, evidence, part.topic, part.index, offset, since=since)
 
 
 RULES: Final[tuple[Callable[[GroupFacts], Iterator[Finding]], ...]] = (
-    broker_trouble,
-    beyond_end,
-    records_lost,
-    open_transaction,
-    stuck_record,
-    members_come_and_go,
-    rebalancing,
-    no_members,
-    left_out,
-    falls_behind,
+    find_broker_issues,
+    find_offsets_beyond_end,
+    find_lost_records,
+    find_open_transactions,
+    find_stuck_records,
+    find_member_churn,
+    find_long_rebalance,
+    find_empty_group,
+    find_unassigned_topics,
+    find_throughput_causes,
 )

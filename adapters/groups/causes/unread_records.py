@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.groups.causes.facts import BusyKey, Unread
+from ktui.adapters.groups.causes.facts import HotKey, UnreadRecord
 from ktui.adapters.records.reading.record_stream import END_OF_LOG, RecordStream
 
 _FETCH_BYTES: Final = 1 << 15
@@ -19,40 +19,40 @@ _MIN_SAMPLE_SIZE: Final = 20
 """The minimum number of records for a meaningful key distribution."""
 
 
-class Next(NamedTuple):
+class NextRecordResult(NamedTuple):
     """The result of searching a partition for the next record to consume."""
 
-    record: Unread | None
+    record: UnreadRecord | None
     """The record, or None if there is nothing to consume or `unknown` is set."""
-    busy_key: BusyKey | None = None
+    busy_key: HotKey | None = None
     unknown: str | None = None
     """The reason why the search ended before it found a record or the end of the partition."""
 
 
-async def read_next(reader: PartitionReader, partition: int, offset: int) -> Next:
+async def read_next(reader: PartitionReader, partition: int, offset: int) -> NextRecordResult:
     """Return the first record at or after an offset. Raises AdapterError."""
     stream = RecordStream(reader, partition, range(offset, END_OF_LOG), fetch_bytes=_FETCH_BYTES)
     found = await stream.first(_SAMPLE_SIZE, max_reads=_MAX_FETCHES)
     if not found:
         reason = f"the search for the next record in partition {partition} stopped after many aborted records"
-        return Next(None, unknown=None if stream.is_done else reason)
+        return NextRecordResult(None, unknown=None if stream.is_done else reason)
     at = found[0].timestamp
-    first = Unread(found[0].offset, None if at < 0 else at / 1000, found[0].key)
-    return Next(first, _most_frequent_key([record.key for record in found]))
+    first = UnreadRecord(found[0].offset, None if at < 0 else at / 1000, found[0].key)
+    return NextRecordResult(first, _most_frequent_key([record.key for record in found]))
 
 
-async def read_next_since(reader: PartitionReader, partition: int, since: float) -> Next:
+async def read_next_since(reader: PartitionReader, partition: int, since: float) -> NextRecordResult:
     """Return the first record with this timestamp, in seconds, or a later one. Raises AdapterError."""
     offset = (await reader.list_offsets([partition], round(since * 1000)))[partition]
     if isinstance(offset, AdapterError):
         raise offset
-    return Next(None) if offset < 0 else await read_next(reader, partition, offset)
+    return NextRecordResult(None) if offset < 0 else await read_next(reader, partition, offset)
 
 
-def _most_frequent_key(keys: Sequence[bytes | None]) -> BusyKey | None:
+def _most_frequent_key(keys: Sequence[bytes | None]) -> HotKey | None:
     """Return the most frequent key and its share, or None if the sample is too small or has no keys."""
     known = Counter(key for key in keys if key is not None)
     if len(keys) < _MIN_SAMPLE_SIZE or not known:
         return None
     ((key, count),) = known.most_common(1)
-    return BusyKey(key, count / len(keys))
+    return HotKey(key, count / len(keys))

@@ -105,7 +105,7 @@ class CommitColumns:
         return order
 
 
-def part_of(key: bytes) -> TopicPartition:
+def decode_commit_key(key: bytes) -> TopicPartition:
     """Return the topic and partition in the key of a commit record. Raises ProtocolError."""
     decoded = read_key(CONSUMER_OFFSETS, key)
     assert decoded is not None

@@ -11,7 +11,7 @@ from ktui.adapters.groups.past.history import GroupHistory
 from ktui.adapters.groups.past.model import Generation
 
 
-class PastKind(StrEnum):
+class GroupEventKind(StrEnum):
     """The kind of an event in a group's history."""
 
     CREATED = "created"
@@ -25,11 +25,11 @@ class PastKind(StrEnum):
     CAUGHT_UP = "caught-up"
 
 
-class PastEvent(NamedTuple):
+class GroupEvent(NamedTuple):
     """An event in a group's history. Fields that do not apply or are unknown are None or empty."""
 
     at_ms: int
-    kind: PastKind
+    kind: GroupEventKind
     generation: int | None = None
     members: int | None = None
     """The number of members after the event."""
@@ -40,29 +40,29 @@ class PastEvent(NamedTuple):
     new_type: GroupType | None = None
 
 
-def events_of(history: GroupHistory) -> tuple[PastEvent, ...]:
+def group_events(history: GroupHistory) -> tuple[GroupEvent, ...]:
     """Return the group's rebalances and the starts and ends of its periods of lag, oldest first."""
     found = [
         event for event in _generation_events(history.past.generations) if event.at_ms >= history.since_ms
     ]
     for behind in history.behind:
-        found.append(PastEvent(behind.began_ms, PastKind.FELL_BEHIND, lag=behind.peak.lag))
+        found.append(GroupEvent(behind.began_ms, GroupEventKind.FELL_BEHIND, lag=behind.peak.lag))
         if behind.ended_ms is not None:
-            found.append(PastEvent(behind.ended_ms, PastKind.CAUGHT_UP))
+            found.append(GroupEvent(behind.ended_ms, GroupEventKind.CAUGHT_UP))
     return tuple(sorted(found, key=lambda event: event.at_ms))
 
 
-def _generation_events(generations: Sequence[Generation]) -> Iterator[PastEvent]:
+def _generation_events(generations: Sequence[Generation]) -> Iterator[GroupEvent]:
     """Yield an event for each generation, with the members that joined and left."""
     last: Generation | None = None
     for generation in generations:
         kind = _event_kind(generation, last)
-        if kind in (PastKind.DELETED, PastKind.CREATED):
-            yield PastEvent(generation.at_ms, kind)
+        if kind in (GroupEventKind.DELETED, GroupEventKind.CREATED):
+            yield GroupEvent(generation.at_ms, kind)
         else:
             members, before = generation.members, None if last is None else last.members
             known, now = _member_ids(before), _member_ids(members)
-            yield PastEvent(
+            yield GroupEvent(
                 generation.at_ms,
                 kind,
                 generation.number,
@@ -74,16 +74,16 @@ def _generation_events(generations: Sequence[Generation]) -> Iterator[PastEvent]
         last = generation
 
 
-def _event_kind(generation: Generation, last: Generation | None) -> PastKind:
+def _event_kind(generation: Generation, last: Generation | None) -> GroupEventKind:
     """Classify a generation by comparing it with the previous one."""
     if generation.is_deleted:
-        return PastKind.DELETED
+        return GroupEventKind.DELETED
     if generation.new_type is not None:
-        return PastKind.CHANGED_TYPE
+        return GroupEventKind.CHANGED_TYPE
     if not generation.number and not generation.members:
-        return PastKind.CREATED
+        return GroupEventKind.CREATED
     is_same = last is not None and not last.is_deleted and last.number == generation.number
-    return PastKind.RESTARTED if is_same else PastKind.REBALANCED
+    return GroupEventKind.RESTARTED if is_same else GroupEventKind.REBALANCED
 
 
 def _member_ids(members: Sequence[Member] | None) -> frozenset[str]:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final, NamedTuple
 
-from ktui.adapters.common.steps import StepPace, Steps
+from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.adapters.groups.model import GroupType, Member
 from ktui.adapters.groups.past.model import Generation
 from ktui.adapters.groups.requests.describe_groups import read_assignment
@@ -22,7 +22,7 @@ _TARGETS: Final = frozenset({7, 13})
 _TARGETS_DONE: Final = frozenset({6, 12})
 
 
-class OwnRecord(NamedTuple):
+class GroupMetadataRecord(NamedTuple):
     """A record in `__consumer_offsets` that belongs to the group and is not a commit."""
 
     offset: int
@@ -31,7 +31,7 @@ class OwnRecord(NamedTuple):
     value: bytes | None
 
 
-class Folded(NamedTuple):
+class GenerationHistory(NamedTuple):
     """The generations reconstructed from a group's metadata records."""
 
     generations: tuple[Generation, ...]
@@ -39,15 +39,19 @@ class Folded(NamedTuple):
     """Whether this is a share group, whose offsets are stored elsewhere."""
 
 
-def fold(
-    records: Iterable[OwnRecord], whole_offset: int, topics: Mapping[bytes, str], *, is_complete: bool
-) -> Steps[Folded]:
+def build_generations(
+    records: Iterable[GroupMetadataRecord],
+    whole_offset: int,
+    topics: Mapping[bytes, str],
+    *,
+    is_complete: bool,
+) -> Steps[GenerationHistory]:
     """Replay a group's metadata records into generations, incrementally because the records can be large.
 
     Of the generations before `whole_offset`, only the last is kept. `is_complete` says that the log was read
     from its start, so that all members are known for the newer protocols.
     """
-    builder, pace = _GenerationBuilder(topics, is_complete=is_complete), StepPace()
+    builder, pace = _GenerationBuilder(topics, is_complete=is_complete), StepTimer()
     for record in records:
         key = read_key(CONSUMER_OFFSETS, record.key)
         if key is not None:
@@ -57,7 +61,7 @@ def fold(
         if pace.is_over():
             yield
             pace.restart()
-    return Folded(tuple(builder.generations), builder.is_share)
+    return GenerationHistory(tuple(builder.generations), builder.is_share)
 
 
 class _GenerationBuilder:

@@ -14,17 +14,23 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.groups.judgement import LEFT_S, has_stopped_unseen, is_far_behind, is_quiet, lacks_habit
-from ktui.adapters.groups.lag import DENIED_AGAIN_S
+from ktui.adapters.groups.judgement import (
+    INACTIVE_S,
+    appears_healthy,
+    is_far_behind,
+    needs_commit_interval,
+    stopped_before_monitoring,
+)
+from ktui.adapters.groups.lag import DENIED_RETRY_INTERVAL_S
 from ktui.adapters.groups.model import GroupDetail, LastActive
 from ktui.adapters.groups.past.commits import Commit, Commits
-from ktui.adapters.groups.past.model import GroupPast
+from ktui.adapters.groups.past.model import GroupLog
 
-HABITS_S: Final = 1.0
+READ_INTERVAL_S: Final = 1.0
 """The interval between commit log reads. It limits the load when all groups stall at once."""
-AGAIN_S: Final = 30.0
+RETRY_INTERVAL_S: Final = 30.0
 """The delay before a failed log read is retried. Its broker may have been briefly unavailable."""
-MOST_STOPPED: Final = 50
+MAX_STOPPED_GROUPS: Final = 50
 """The maximum number of stopped groups whose logs are read only to date them. A cluster may have thousands."""
 _MAX_BYTES: Final = 2 << 20
 _TIMEOUT_S: Final = 3.0
@@ -36,7 +42,7 @@ _LONG_PAUSE_S: Final = 150.0
 """A group that pauses for this long gets a longer stall timeout than one with an unknown pattern."""
 
 
-class Habit(NamedTuple):
+class CommitPattern(NamedTuple):
     """The latest commit and the commit interval of one partition."""
 
     offset: int
@@ -47,10 +53,10 @@ class Habit(NamedTuple):
     """The longest recent pause between commits, or None if too few are known."""
 
 
-class Habits(NamedTuple):
+class GroupCommitPatterns(NamedTuple):
     """A group's commit patterns by partition, in `of`, which is empty if its commit log may not be read."""
 
-    of: Mapping[TopicPartition, Habit]
+    of: Mapping[TopicPartition, CommitPattern]
     behind_since: float | None = None
     """The time when the group fell behind, in seconds since the epoch, or None if it keeps up or this is unknown."""
     has_failed: bool = False
@@ -59,10 +65,10 @@ class Habits(NamedTuple):
     """The last commit or membership change, or None if the log has neither."""
 
 
-ReadHabits = Callable[[str], Awaitable[Habits]]
+ReadCommitPatterns = Callable[[str], Awaitable[GroupCommitPatterns]]
 
 
-class HabitReader:
+class CommitPatternReader:
     """A callable that reads a group's commit patterns from the newest part of its log. It never raises AdapterError."""
 
     def __init__(self, pool: BrokerPool, snapshot: Callable[[], ClusterSnapshot]) -> None:
@@ -70,23 +76,23 @@ class HabitReader:
         self._snapshot = snapshot
         self._denied_until = 0.0
 
-    async def __call__(self, group: str) -> Habits:
+    async def __call__(self, group: str) -> GroupCommitPatterns:
         # Imported lazily: the record readers are slow to load and are only needed for lagging groups.
         from ktui.adapters.groups.past.history import behind_since
-        from ktui.adapters.groups.past.log_reading import ReadLimits, read_past
+        from ktui.adapters.groups.past.log_reading import ReadLimits, read_group_log
 
         if time.monotonic() < self._denied_until:
-            return Habits({})
-        past = await read_past(self._pool, group, limits=ReadLimits(_MAX_BYTES, _TIMEOUT_S))
+            return GroupCommitPatterns({})
+        past = await read_group_log(self._pool, group, limits=ReadLimits(_MAX_BYTES, _TIMEOUT_S))
         if past.is_denied:
-            self._denied_until = time.monotonic() + DENIED_AGAIN_S
+            self._denied_until = time.monotonic() + DENIED_RETRY_INTERVAL_S
         elif past.whole_from is None and past.reason is not None:
-            return Habits({}, has_failed=True)
+            return GroupCommitPatterns({}, has_failed=True)
         since = await behind_since(self._pool, self._snapshot().topics, past)
-        return Habits(habits(past), since, last_active=last_active(past))
+        return GroupCommitPatterns(commit_patterns_by_partition(past), since, last_active=last_active(past))
 
 
-def last_active(past: GroupPast) -> LastActive | None:
+def last_active(past: GroupLog) -> LastActive | None:
     """Return when the group was last active, and the topics that it committed in the hour before its last commit.
 
     Offsets on a topic that a job has dropped remain for days, and retention overtakes them.
@@ -97,18 +103,18 @@ def last_active(past: GroupPast) -> LastActive | None:
         if commits[-1].offset is not None
     }
     newest = max(committed_at.values(), default=0.0)
-    topics = sorted({topic for (topic, _), at in committed_at.items() if newest - at < LEFT_S})
+    topics = sorted({topic for (topic, _), at in committed_at.items() if newest - at < INACTIVE_S})
     at = max((newest, *(generation.at_ms / 1000 for generation in past.generations[-1:])))
     return LastActive(at, tuple(topics) or None) if at else None
 
 
-def habits(past: GroupPast) -> Mapping[TopicPartition, Habit]:
+def commit_patterns_by_partition(past: GroupLog) -> Mapping[TopicPartition, CommitPattern]:
     """Return the commit pattern of each partition that has commits in the log."""
     found = {key: _commit_pattern(commits, past.whole_from) for key, commits in past.commits.items()}
     return {key: pattern for key, pattern in found.items() if pattern is not None}
 
 
-def _commit_pattern(commits: Commits, whole_from: int | None) -> Habit | None:
+def _commit_pattern(commits: Commits, whole_from: int | None) -> CommitPattern | None:
     """Derive one partition's commit pattern, or return None if it has no current offset or the log is unusable."""
     moves = list(_offset_changes(commits))
     if whole_from is None or not moves or moves[-1].offset is None:
@@ -117,7 +123,7 @@ def _commit_pattern(commits: Commits, whole_from: int | None) -> Habit | None:
     pauses = [(after - before) / 1000 for before, after in pairwise(known)]
     # The first pause may have begun before the part that was read, so on its own it is only a lower bound.
     is_known = len(pauses) > 1 or max(pauses, default=0.0) >= _LONG_PAUSE_S
-    return Habit(
+    return CommitPattern(
         moves[-1].offset, moves[-1].at_ms / 1000, min(_MAX_PAUSE_S, max(pauses)) if is_known else None
     )
 
@@ -131,7 +137,7 @@ def _offset_changes(commits: Commits) -> Iterator[Commit]:
         before = commit.offset
 
 
-class HabitTurns:
+class CommitPatternQueue:
     """A queue of the groups whose commit log should be read: once when they stall, and again when far behind."""
 
     def __init__(self) -> None:
@@ -147,15 +153,15 @@ class HabitTurns:
         """Queue the groups whose commit log is needed, and drop those that have recovered."""
         for detail in details:
             name, is_late = detail.name, is_far_behind(detail)
-            if not has_stopped_unseen(detail):
+            if not stopped_before_monitoring(detail):
                 self._stopped.pop(name, None)
-            elif len(self._stopped) < MOST_STOPPED:
+            elif len(self._stopped) < MAX_STOPPED_GROUPS:
                 self._stopped.setdefault(name, True)
-            if is_quiet(detail) and not is_late:
+            if appears_healthy(detail) and not is_late:
                 for table in (self._already_read, self._waiting, self._retry_at):
                     table.pop(name, None)
             elif is_late > self._already_read.get(name, False) or (
-                self._needs_read(name) and (is_late or lacks_habit(detail))
+                self._needs_read(name) and (is_late or needs_commit_interval(detail))
             ):
                 self._waiting[name] = is_late
 
@@ -179,9 +185,9 @@ class HabitTurns:
             self._stopped[name] = False
         return name
 
-    async def read(self, name: str, read: ReadHabits) -> Habits:
+    async def read(self, name: str, read: ReadCommitPatterns) -> GroupCommitPatterns:
         """Read a group's commit patterns with `read`. If that fails, return an empty result and allow a later retry."""
         found = await read(name)
         if found.has_failed:
-            self._retry_at[name] = time.monotonic() + AGAIN_S
+            self._retry_at[name] = time.monotonic() + RETRY_INTERVAL_S
         return found

@@ -16,22 +16,22 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.groups.ends import by_leader
-from ktui.adapters.groups.model import CLOCK_SKEW_S, LATE_S, PartitionOffset
+from ktui.adapters.groups.ends import group_by_leader
+from ktui.adapters.groups.model import CLOCK_SKEW_S, NORMAL_TIME_LAG_S, PartitionOffset
 from ktui.adapters.groups.past.commits import Commits
-from ktui.adapters.groups.past.log_reading import read_past
-from ktui.adapters.groups.past.model import GroupPast
+from ktui.adapters.groups.past.log_reading import read_group_log
+from ktui.adapters.groups.past.model import GroupLog
 from ktui.adapters.groups.past.past_ends import PastEnds
 from ktui.adapters.groups.unread import read_first_records
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-MOST_POINTS: Final = 60
+MAX_POINTS: Final = 60
 _MIN_POINTS: Final = 3
-MOST_LOOKUPS: Final = 12_000
+MAX_LOOKUPS: Final = 12_000
 """The budget of offset lookups (partitions times timestamps) for the points. Every group gets at least three points.
 """
-MOST_SEARCHED: Final = 12_000
+MAX_SEARCH_LOOKUPS: Final = 12_000
 """The budget of offset lookups for searching between the points."""
 GRACE_MS: Final = 60_000
 """A group is behind if records of this age are uncommitted. The limit is extended if commits are rare."""
@@ -41,7 +41,7 @@ _FIRST_STEP_MS: Final = 300_000
 _BISECTION_STEPS: Final = 6
 """The number of bisection steps for locating a transition between two points."""
 _MAX_REFINED_PERIODS: Final = 3
-MOST_ENDINGS: Final = 20
+MAX_CONSECUTIVE_MARKERS: Final = 20
 """The most transaction markers that are expected in a row. A larger lag is assumed to include records."""
 _MAX_RECORD_LOOKUPS: Final = 500
 _RESPONSE_TIMEOUT_S: Final = 5.0
@@ -61,7 +61,7 @@ class LagPoint(NamedTuple):
         return sum(self.lags.values()) if self.lags else None
 
 
-class Behind(NamedTuple):
+class LagPeriod(NamedTuple):
     """A period in which the group did not keep up."""
 
     began_ms: int
@@ -77,12 +77,12 @@ class Behind(NamedTuple):
 class GroupHistory:
     """A group's logged commits and generations, with the lag computed from them."""
 
-    past: GroupPast
+    past: GroupLog
     since_ms: int
     """The start of the history, which is never earlier than the complete part of the log."""
     points: tuple[LagPoint, ...] = ()
     """Roughly evenly spaced lag samples from the first commit until now."""
-    behind: tuple[Behind, ...] = ()
+    behind: tuple[LagPeriod, ...] = ()
     errors: tuple[str, ...] = ()
     """The reasons why the lag of some partitions is unknown."""
     doubts: tuple[str, ...] = ()
@@ -94,11 +94,13 @@ async def read_history(
 ) -> GroupHistory:
     """Read a group's history and lag from `since_ms` on, or from where its commit log is complete if that is later."""
     names = {topic.id: topic.name for topic in topics if topic.id is not None}
-    return await history_of(pool, topics, await read_past(pool, group, names), since_ms, grace_ms=grace_ms)
+    return await compute_history(
+        pool, topics, await read_group_log(pool, group, names), since_ms, grace_ms=grace_ms
+    )
 
 
-async def history_of(
-    pool: BrokerPool, topics: TopicMap, past: GroupPast, since_ms: int, *, grace_ms: int = GRACE_MS
+async def compute_history(
+    pool: BrokerPool, topics: TopicMap, past: GroupLog, since_ms: int, *, grace_ms: int = GRACE_MS
 ) -> GroupHistory:
     """Compute the lag history for commits that have already been read."""
     since_ms = max(since_ms, past.whole_from or 0)
@@ -107,7 +109,7 @@ async def history_of(
     first = max(since_ms, min(commits[0].at_ms for commits in past.commits.values()))
     lags = _LagCalculator(past, PastEnds(pool, topics, past.commits), NextRecords(pool, topics), grace_ms)
     points = await lags.points_at(_sample_times(first, past))
-    lags.most_asked = lags.ends.asked + MOST_SEARCHED
+    lags.most_asked = lags.ends.asked + MAX_SEARCH_LOOKUPS
     behind = await _find_lag_periods(lags, points)
     newest, doubts = await _check_newest(lags, past, points[-1])
     if past.read_at - first < grace_ms:
@@ -119,7 +121,7 @@ async def history_of(
     return GroupHistory(past, since_ms, (*points[:-1], newest), behind, errors, tuple(doubts))
 
 
-async def _check_newest(lags: _LagCalculator, past: GroupPast, point: LagPoint) -> tuple[LagPoint, list[str]]:
+async def _check_newest(lags: _LagCalculator, past: GroupLog, point: LagPoint) -> tuple[LagPoint, list[str]]:
     """Check the newest point against the real log offsets.
 
     Return the corrected point, and caveats about what a lookup by timestamp may have missed.
@@ -134,7 +136,7 @@ async def _check_newest(lags: _LagCalculator, past: GroupPast, point: LagPoint) 
     await ends.fetch([future_ms], {key for key in last if ends.at(point.at_ms).get(key, -1) < last[key]})
     ahead = {key for key, end in ends.at(future_ms).items() if end < last[key]}
     real = {key: max(0, last[key] - max(committed[key], ends.first(key))) for key in ahead}
-    recent_ms = min(lags.grace_ms, round(1000 * LATE_S))
+    recent_ms = min(lags.grace_ms, round(1000 * NORMAL_TIME_LAG_S))
     lagging = {key for key, lag in point.lags.items() if lag}
     doubts = {
         "the end offsets of some partitions are unknown": len(last) < len(committed),
@@ -147,7 +149,7 @@ async def _check_newest(lags: _LagCalculator, past: GroupPast, point: LagPoint) 
     return point._replace(lags={**point.lags, **real}), [doubt for doubt, holds in doubts.items() if holds]
 
 
-async def behind_since(pool: BrokerPool, topics: TopicMap, past: GroupPast) -> float | None:
+async def behind_since(pool: BrokerPool, topics: TopicMap, past: GroupLog) -> float | None:
     """Return when the group's current period of lag began, in seconds since the epoch.
 
     This gives the same time as the full history, with fewer requests. Returns None if the group keeps up or
@@ -157,7 +159,7 @@ async def behind_since(pool: BrokerPool, topics: TopicMap, past: GroupPast) -> f
         return None
     lags = _LagCalculator(past, PastEnds(pool, topics, past.commits), NextRecords(pool, topics), GRACE_MS)
     await lags.points_at([past.read_at])
-    lagging, lags.most_asked = lags.lagging_at(past.read_at), MOST_SEARCHED
+    lagging, lags.most_asked = lags.lagging_at(past.read_at), MAX_SEARCH_LOOKUPS
     first = max((past.whole_from, *(past.commits[key][0].at_ms for key in lagging)))
     after, step = past.read_at, _FIRST_STEP_MS
     while lagging and after > first and lags.ends.asked < lags.most_asked:
@@ -170,7 +172,7 @@ async def behind_since(pool: BrokerPool, topics: TopicMap, past: GroupPast) -> f
     return None
 
 
-def _hidden_topic_errors(past: GroupPast, topics: TopicMap) -> list[str]:
+def _hidden_topic_errors(past: GroupLog, topics: TopicMap) -> list[str]:
     """Return an error message for each topic that has committed offsets but is missing from the metadata.
 
     Deleting a topic deletes its offsets, so such a topic exists and is hidden by ACLs.
@@ -183,12 +185,12 @@ def _hidden_topic_errors(past: GroupPast, topics: TopicMap) -> list[str]:
     ]
 
 
-def _sample_times(first: int, past: GroupPast) -> list[int]:
+def _sample_times(first: int, past: GroupLog) -> list[int]:
     """Return roughly evenly spaced times at which to compute the lag.
 
     Each is moved back to the preceding commit, where the lag does not depend on the commit interval.
     """
-    count = max(_MIN_POINTS, min(MOST_POINTS, MOST_LOOKUPS // (2 * len(past.commits))))
+    count = max(_MIN_POINTS, min(MAX_POINTS, MAX_LOOKUPS // (2 * len(past.commits))))
     even = [first + (past.read_at - first) * number // (count - 1) for number in range(count)]
     snapped = {even[0], even[-1]}
     for before, at_ms in pairwise(even[:-1]):
@@ -201,7 +203,7 @@ def _sample_times(first: int, past: GroupPast) -> list[int]:
 class _LagCalculator:
     """A calculator of a group's lag at any past time, from its commits and the partitions' end offsets."""
 
-    def __init__(self, past: GroupPast, ends: PastEnds, next_records: NextRecords, grace_ms: int) -> None:
+    def __init__(self, past: GroupLog, ends: PastEnds, next_records: NextRecords, grace_ms: int) -> None:
         self.ends = ends
         self.grace_ms = max(grace_ms, _COMMITS_MISSED * usual_pause(past.commits.values()))
         self._commits = past.commits
@@ -296,7 +298,7 @@ def usual_pause(commits: Iterable[Commits]) -> int:
     return round(median(pauses)) if pauses else 0
 
 
-async def _find_lag_periods(lags: _LagCalculator, points: Sequence[LagPoint]) -> tuple[Behind, ...]:
+async def _find_lag_periods(lags: _LagCalculator, points: Sequence[LagPoint]) -> tuple[LagPeriod, ...]:
     """Return the periods in which the group was behind, refining the boundaries of the newest ones by bisection."""
     found: list[tuple[int, int]] = []
     for number, point in enumerate(points):
@@ -317,7 +319,7 @@ async def _find_lag_periods(lags: _LagCalculator, points: Sequence[LagPoint]) ->
             ended = await _find_transition(lags, lagging, points[last].at_ms, points[last + 1].at_ms, steps)
         peak = max(points[first : last + 1], key=lambda point: point.lag or 0)
         periods.append(
-            Behind(
+            LagPeriod(
                 (points[first].at_ms if began is None else began) - lags.grace_ms,
                 ended,
                 peak,
@@ -334,7 +336,7 @@ def _marker_candidates(
     return [
         PartitionOffset(*key, offset)
         for key, offset in positions.items()
-        if 0 < ends[key] - offset <= MOST_ENDINGS
+        if 0 < ends[key] - offset <= MAX_CONSECUTIVE_MARKERS
     ]
 
 
@@ -374,7 +376,7 @@ class NextRecords:
         by_part: defaultdict[TopicPartition, list[PartitionOffset]] = defaultdict(list)
         for position in new:
             by_part[position.topic, position.partition].append(position)
-        leaders = by_leader(self._topics, by_part)
+        leaders = group_by_leader(self._topics, by_part)
         await asyncio.gather(
             *(
                 self._fetch_from_leader(

@@ -14,10 +14,10 @@ from ktui.adapters.client.leaders import unknown_topic
 from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
-from ktui.adapters.common.steps import in_steps
-from ktui.adapters.groups.past.folding import fold
+from ktui.adapters.common.steps import run_steps
+from ktui.adapters.groups.past.folding import build_generations
 from ktui.adapters.groups.past.log_scan import LogScan
-from ktui.adapters.groups.past.model import GroupPast
+from ktui.adapters.groups.past.model import GroupLog
 from ktui.adapters.groups.past.partition_of import partition_of
 from ktui.adapters.records.decoding.internal_records import CONSUMER_OFFSETS
 
@@ -46,9 +46,9 @@ class ReadLimits(NamedTuple):
 LIMITS: Final = ReadLimits()
 
 
-async def read_past(
+async def read_group_log(
     pool: BrokerPool, group: str, topics: Mapping[bytes, str] | None = None, *, limits: ReadLimits = LIMITS
-) -> GroupPast:
+) -> GroupLog:
     """Read a group's commits and generations as far back as the log is complete and the limits allow.
 
     `topics` maps topic IDs to names, for assignments under the newer protocols. Failures are reported in the
@@ -61,7 +61,7 @@ async def read_past(
         return await reader.result(topics or {})
     except AdapterError as error:
         is_denied = isinstance(error, AuthorizationError)
-        return GroupPast(group, read_at=_now_ms(), reason=str(error), is_denied=is_denied)
+        return GroupLog(group, read_at=_now_ms(), reason=str(error), is_denied=is_denied)
 
 
 class _LogLocation(NamedTuple):
@@ -123,7 +123,7 @@ class _BackwardReader:
             if chunks is None:
                 continue
             for data, batches in reversed(chunks):
-                await in_steps(scan.take(data, batches))
+                await run_steps(scan.take(data, batches))
             scan.skip_to(first)
             self._bytes_per_offset = max(
                 (self._bytes - before) / (end - first), self._bytes_per_offset / _MAX_RANGE_GROWTH
@@ -157,7 +157,7 @@ class _BackwardReader:
         self._bytes += len(fetched.data)
         return fetched.data, fetched.batches
 
-    async def result(self, topics: Mapping[bytes, str]) -> GroupPast:
+    async def result(self, topics: Mapping[bytes, str]) -> GroupLog:
         """Return the commits and generations that were read."""
         scan = self._scan
         read_at = max(_now_ms(), scan.newest_ms)  # The local clock may be behind the brokers' clocks.
@@ -165,12 +165,14 @@ class _BackwardReader:
         if whole_from is None and scan.position < self._location.end:
             whole_from = read_at
         is_complete = scan.position <= self._location.start
-        history = await in_steps(fold(scan.records(), scan.whole_offset, topics, is_complete=is_complete))
+        history = await run_steps(
+            build_generations(scan.records(), scan.whole_offset, topics, is_complete=is_complete)
+        )
         if history.is_share and self._reason is None:
             self._reason = _SHARE_GROUP_NOTICE
-        return GroupPast(
+        return GroupLog(
             self._group,
-            await in_steps(scan.commits()),
+            await run_steps(scan.commits()),
             history.generations,
             whole_from,
             read_at,

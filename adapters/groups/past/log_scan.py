@@ -6,12 +6,12 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui.adapters.client.batches.compiled_reader import Raw, body_of, chunks_of
+from ktui.adapters.client.batches.compiled_reader import RawRecord, decompress_records, iter_record_chunks
 from ktui.adapters.client.batches.walk import LEGACY, RecordBatch
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.steps import StepPace, Steps
-from ktui.adapters.groups.past.commits import CommitColumns, Commits, part_of, read_commit
-from ktui.adapters.groups.past.folding import OwnRecord
+from ktui.adapters.common.steps import Steps, StepTimer
+from ktui.adapters.groups.past.commits import CommitColumns, Commits, decode_commit_key, read_commit
+from ktui.adapters.groups.past.folding import GroupMetadataRecord
 
 _COMMIT: Final = 1
 """The control record type that marks a committed transaction."""
@@ -34,7 +34,7 @@ class LogScan:
         """The time in milliseconds from which the log has no gaps, or None if there is a gap at the very end."""
         self.newest_ms = 0
         """The timestamp of the newest record, by the brokers' clock."""
-        self._iter_records: list[OwnRecord] = []
+        self._iter_records: list[GroupMetadataRecord] = []
         """The group's metadata records, newest first."""
         self._commits: defaultdict[bytes, CommitColumns] = defaultdict(CommitColumns)
         self._next = end
@@ -49,15 +49,15 @@ class LogScan:
         """Return the lowest offset scanned so far."""
         return self._next
 
-    def records(self) -> list[OwnRecord]:
+    def records(self) -> list[GroupMetadataRecord]:
         """Return the group's records other than commits, in log order."""
         return self._iter_records[::-1]
 
     def commits(self) -> Steps[dict[TopicPartition, Commits]]:
         """Return each partition's commits from where the log is complete, including the one in effect at that point."""
-        found, pace = {}, StepPace()
+        found, pace = {}, StepTimer()
         for key, columns in self._commits.items():
-            found[part_of(key)] = columns.commits(self.whole_offset)
+            found[decode_commit_key(key)] = columns.commits(self.whole_offset)
             if pace.is_over():
                 yield
                 pace.restart()
@@ -65,7 +65,7 @@ class LogScan:
 
     def take(self, data: bytes, batches: Sequence[RecordBatch]) -> Steps[None]:
         """Scan the batches that are below `position`. `batches` must be in log order."""
-        pace = StepPace()
+        pace = StepTimer()
         for batch in reversed(batches):
             if batch.base_offset >= self._next:
                 continue
@@ -106,7 +106,7 @@ class LogScan:
 
     def _scan_data_batch(self, data: bytes, batch: RecordBatch) -> None:
         """Collect the group's commits and metadata records from a batch, unless its transaction is aborted or open."""
-        body = body_of(data, batch) if batch.codec and batch.magic > 1 else None
+        body = decompress_records(data, batch) if batch.codec and batch.magic > 1 else None
         if body is not None and self._encoded_name not in body:
             return
         is_committed, offset, at_ms = True, -1, -1
@@ -123,7 +123,7 @@ class LogScan:
             if not batch.is_transactional:
                 offset, at_ms = raw.offset, raw.timestamp or -1
             if raw.key[:2] not in _COMMIT_KEYS:
-                self._iter_records.append(OwnRecord(offset, at_ms, raw.key, raw.value))
+                self._iter_records.append(GroupMetadataRecord(offset, at_ms, raw.key, raw.value))
             elif raw.value is None:
                 self._commits[raw.key].add(offset, at_ms, None, raw.offset)
             else:
@@ -132,7 +132,7 @@ class LogScan:
                 self._commits[raw.key].add(offset, at, committed, raw.offset)
 
 
-def _iter_records(data: bytes, batch: RecordBatch, body: bytes | None) -> Iterator[Raw]:
+def _iter_records(data: bytes, batch: RecordBatch, body: bytes | None) -> Iterator[RawRecord]:
     """Iterate over the records of a batch. `body` is its decompressed body, if already available."""
-    for chunk in chunks_of(data, batch, body):
+    for chunk in iter_record_chunks(data, batch, body):
         yield from chunk

@@ -27,7 +27,7 @@ class Generation(NamedTuple):
 
 
 @frozen(eq=False)
-class GroupPast:
+class GroupLog:
     """The commits and generations of one group, as read from `__consumer_offsets`."""
 
     group: str

@@ -11,13 +11,17 @@ from typing import Any, Final
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.authorized_operations import NOT_TOLD, AclOperation, operations_of
-from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.client.protocol.authorized_operations import (
+    OPERATIONS_OMITTED,
+    AclOperation,
+    decode_authorized_operations,
+)
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
 from ktui.adapters.common.errors import ProtocolError, RequestError
 from ktui.adapters.groups.model import GroupDescription, GroupType, Member
 
-Described = dict[str, GroupDescription | RequestError]
+GroupDescriptions = dict[str, GroupDescription | RequestError]
 
 _CONSUMER: Final = "consumer"
 _APIS: Final = {
@@ -29,7 +33,7 @@ _APIS: Final = {
 """The request that describes groups of a type, and its field for their names."""
 
 
-async def describe_groups(link: Link, kind: GroupType, names: Sequence[str]) -> Described:
+async def describe_groups(link: Link, kind: GroupType, names: Sequence[str]) -> GroupDescriptions:
     """Describe groups of one type on their coordinator, returning a description or an error for each.
 
     A group that does not exist gets an error, or the state "Dead" if it is a classic group.
@@ -46,7 +50,11 @@ async def group_operations(link: Link, kind: GroupType, name: str) -> frozenset[
     """Return the operations that this principal may perform on the group, or None if unreported (before Kafka 2.3)."""
     response = await _send_describe(link, kind, [name], with_operations=True)
     group = response.groups[0]
-    return None if group.error_code else operations_of(getattr(group, "authorized_operations", NOT_TOLD))
+    return (
+        None
+        if group.error_code
+        else decode_authorized_operations(getattr(group, "authorized_operations", OPERATIONS_OMITTED))
+    )
 
 
 async def _send_describe(
@@ -64,7 +72,7 @@ def _group_error(group: Any) -> RequestError | None:
     message = getattr(group, "error_message", None)
     is_for_topics = group.error_code == ErrorCode.TOPIC_AUTHORIZATION_FAILED
     resource = f"the topics of group {group.group_id}" if is_for_topics else f"group {group.group_id}"
-    return refusal(group.error_code, message, needs=f"Describe on {resource}")
+    return error_for_code(group.error_code, message, needs=f"Describe on {resource}")
 
 
 def _parse_classic_group(group: Any) -> GroupDescription | RequestError:

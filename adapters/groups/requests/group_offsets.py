@@ -13,13 +13,13 @@ import struct
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any, Final
 
-from ktui.adapters.client.connections.codec import ApiKey, agreed_version, codec_of, exchange, supports
+from ktui.adapters.client.connections.codec import ApiKey, exchange, get_codec, negotiate_version, supports
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import RequestError
-from ktui.adapters.common.steps import StepPace, Steps, in_steps
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.groups.model import Committed, GroupType
 
 CommittedOffsets = dict[TopicPartition, Committed]
@@ -63,11 +63,11 @@ async def _send_offset_fetch(
 ) -> dict[str, CommittedOffsets | RequestError]:
     """Send one OffsetFetch request, and return each group's offsets or error."""
     api = ApiKey.OFFSET_FETCH
-    version = await agreed_version(link, api, lowest=_FIRST_WITH_ALL, highest=_LAST_BY_NAME)
-    codec = codec_of(api, version)
+    version = await negotiate_version(link, api, lowest=_FIRST_WITH_ALL, highest=_LAST_BY_NAME)
+    codec = get_codec(api, version)
     body = codec.encode(_build_request(groups, topics))
     data = await link.request(api, version, body, is_flexible=codec.is_flexible)
-    return await in_steps(decode_offsets(data, version, groups[0]))
+    return await run_steps(decode_offsets(data, version, groups[0]))
 
 
 def _build_request(groups: Sequence[str], topics: _Topics | None) -> Mapping[str, object]:
@@ -100,7 +100,7 @@ def decode_offsets(
 def _read_group(wire: WireReader, version: int, group: str) -> Steps[CommittedOffsets | RequestError]:
     """Decode one group's committed offsets, or its error, from an OffsetFetch response."""
     offsets: CommittedOffsets = {}
-    head, pace = _WITH_EPOCH if version >= _FIRST_WITH_EPOCH else _PLAIN, StepPace()
+    head, pace = _WITH_EPOCH if version >= _FIRST_WITH_EPOCH else _PLAIN, StepTimer()
     for _ in range(wire.array_length(item_bytes=2)):
         topic = wire.string()
         for _ in range(wire.array_length(item_bytes=head.size + 3)):
@@ -116,7 +116,7 @@ def _read_group(wire: WireReader, version: int, group: str) -> Steps[CommittedOf
                 pace.restart()
         wire.tags()
     code = wire.int16()
-    return refusal(code, needs=f"Describe on group {group}") if code else offsets
+    return error_for_code(code, needs=f"Describe on group {group}") if code else offsets
 
 
 async def hidden_topics(link: Link, kind: GroupType, group: str, topics: Collection[str]) -> frozenset[str]:
@@ -154,7 +154,7 @@ async def fetch_share_offsets(
     for group in response.groups:
         if group.error_code:
             needs = f"Describe on group {group.group_id}"
-            found[group.group_id] = refusal(group.error_code, group.error_message, needs=needs)
+            found[group.group_id] = error_for_code(group.error_code, group.error_message, needs=needs)
         else:
             found[group.group_id] = {
                 (str(topic.topic_name), part.partition_index): Committed(

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.connections.codec import ApiKey, agreed_version, codec_of
+from ktui.adapters.client.connections.codec import ApiKey, get_codec, negotiate_version
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import check
+from ktui.adapters.client.protocol.error_codes import raise_for_code
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
-from ktui.adapters.common.steps import StepPace, Steps, in_steps
-from ktui.adapters.groups.model import GroupListed, GroupType
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.groups.model import GroupListing, GroupType
 
 _MAX_VERSION: Final = 5
 _FIRST_WITH_THROTTLE: Final = 1
@@ -32,23 +32,23 @@ class _GroupFields(NamedTuple):
     type: GroupType | None
 
 
-async def list_groups(link: Link, broker: int) -> tuple[GroupListed, ...]:
+async def list_groups(link: Link, broker: int) -> tuple[GroupListing, ...]:
     """Return the broker's groups that the principal may describe. Raises RequestError while the broker is
     loading them.
     """
     api = ApiKey.LIST_GROUPS
-    version = await agreed_version(link, api, highest=_MAX_VERSION)
-    codec = codec_of(api, version)
+    version = await negotiate_version(link, api, highest=_MAX_VERSION)
+    codec = get_codec(api, version)
     body = codec.encode({"states_filter": [], "types_filter": []})
     data = await link.request(api, version, body, is_flexible=codec.is_flexible)
-    return await in_steps(decode_groups(data, version, broker))
+    return await run_steps(decode_groups(data, version, broker))
 
 
-def decode_groups(data: bytes, version: int, broker: int) -> Steps[tuple[GroupListed, ...]]:
+def decode_groups(data: bytes, version: int, broker: int) -> Steps[tuple[GroupListing, ...]]:
     """Decode a ListGroups response of versions 0 to 5, incrementally."""
-    found: list[GroupListed] = []
+    found: list[GroupListing] = []
     with decoding(ApiKey.LIST_GROUPS.title):
-        pace = StepPace()
+        pace = StepTimer()
         wire = WireReader(data, is_flexible=version >= _FIRST_FLEXIBLE)
         if version >= _FIRST_WITH_THROTTLE:
             wire.int32()
@@ -60,13 +60,13 @@ def decode_groups(data: bytes, version: int, broker: int) -> Steps[tuple[GroupLi
                 wire.position += len(fields.data)
             else:
                 fields = _read_group_fields(wire, version)
-            found.append(GroupListed(name, broker, fields.type, fields.protocol, fields.state))
+            found.append(GroupListing(name, broker, fields.type, fields.protocol, fields.state))
             if pace.is_over():
                 yield
                 pace.restart()
         wire.tags()
         wire.end()
-    check(code)
+    raise_for_code(code)
     return tuple(found)
 
 
@@ -77,9 +77,9 @@ def _read_group_fields(wire: WireReader, version: int) -> _GroupFields:
     state = wire.string() if version >= _FIRST_WITH_STATE else None
     kind = wire.string() if version >= _FIRST_WITH_TYPE else GroupType.CLASSIC
     wire.tags()
-    return _GroupFields(wire.data[start : wire.position], protocol, state or None, type_of(kind))
+    return _GroupFields(wire.data[start : wire.position], protocol, state or None, parse_group_type(kind))
 
 
-def type_of(word: str) -> GroupType | None:
+def parse_group_type(word: str) -> GroupType | None:
     """Return the group type with this name, or None if it is not recognized. Case is ignored, since brokers differ."""
     return _TYPES.get(word.lower())

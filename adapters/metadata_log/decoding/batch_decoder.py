@@ -12,18 +12,18 @@ from collections.abc import Iterable
 from typing import Final
 
 from ktui.adapters.client.protocol.primitive_types import WireReader, uvarint
-from ktui.adapters.common.steps import StepPace, Steps
+from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.adapters.metadata_log.decoding.batches import LogBatch
-from ktui.adapters.metadata_log.decoding.bodies import BODIES
-from ktui.adapters.metadata_log.decoding.change_runs import ChangeRuns
+from ktui.adapters.metadata_log.decoding.bodies import BODY_READERS
+from ktui.adapters.metadata_log.decoding.change_runs import ChangeRunDecoder
 from ktui.adapters.metadata_log.decoding.partition_records import (
-    NEWEST_CHANGE,
-    NEWEST_PARTITION,
+    MAX_CHANGE_VERSION,
+    MAX_PARTITION_VERSION,
     read_partition,
     read_partition_change,
     read_topic,
 )
-from ktui.adapters.metadata_log.decoding.record_shapes import RecordParts, TopicRecords
+from ktui.adapters.metadata_log.decoding.record_shapes import RecordParts, TopicRecordDecoder
 from ktui.adapters.metadata_log.decoding.records import (
     LeaderElected,
     MetadataChange,
@@ -32,7 +32,7 @@ from ktui.adapters.metadata_log.decoding.records import (
     TransactionMark,
     UnreadableRecord,
 )
-from ktui.adapters.metadata_log.decoding.runs import Runs
+from ktui.adapters.metadata_log.decoding.runs import PartitionRunDecoder
 
 _FRAME_VERSION: Final = 1
 _CLOCK_CHECK_INTERVAL: Final = 64
@@ -45,14 +45,14 @@ _CHANGE: Final = int(RecordType.PARTITION_CHANGE)
 _TRANSACTION: Final = frozenset(map(int, TransactionMark))
 _LEADER_CHANGE: Final = 2
 _MALFORMED: Final = (IndexError, struct.error, ValueError, OverflowError)
-NO_TYPE: Final = -1
+UNKNOWN_RECORD_TYPE: Final = -1
 """The placeholder type of a record whose frame cannot be read."""
-_MALFORMED_RECORD: Final = UnreadableRecord(NO_TYPE, 0, is_malformed=True)
+_MALFORMED_RECORD: Final = UnreadableRecord(UNKNOWN_RECORD_TYPE, 0, is_malformed=True)
 _FLUSH_ROWS: Final = 2048
 """The number of rows converted to columns at once, which takes a few hundred microseconds."""
 
 
-def decode(batch: LogBatch) -> Steps[list[MetadataChange]]:
+def decode_metadata_batch(batch: LogBatch) -> Steps[list[MetadataChange]]:
     """Decode all records of a batch into changes, yielding to the event loop."""
     changes: list[MetadataChange] = []
     if batch.is_control:
@@ -69,15 +69,15 @@ class _BatchDecoder:
         self._data = batch.records
         self._remaining = batch.count
         self._changes = changes
-        self._runs = Runs(batch.records)
-        self._topics = TopicRecords(batch.records)
-        self._change_runs = ChangeRuns() if batch.count >= _MIN_RECORDS_FOR_RUNS else None
+        self._runs = PartitionRunDecoder(batch.records)
+        self._topics = TopicRecordDecoder(batch.records)
+        self._change_runs = ChangeRunDecoder() if batch.count >= _MIN_RECORDS_FOR_RUNS else None
         self._since_clock_check = 0
         """The number of records read since the last check of the time slice."""
 
     def run(self) -> Steps[None]:
         """Decode all records and append their changes, yielding to the event loop."""
-        pace, position, runs, topics = StepPace(), 0, self._runs, self._topics
+        pace, position, runs, topics = StepTimer(), 0, self._runs, self._topics
         while self._remaining > 0:
             if (taken := runs.collect(position, self._remaining)) is not None:
                 count, position = taken
@@ -116,11 +116,11 @@ class _BatchDecoder:
             self._remaining -= 1
             self._changes.append(_MALFORMED_RECORD)
             return end
-        if kind == _PARTITION and version <= NEWEST_PARTITION and self._runs.learn(frame):
+        if kind == _PARTITION and version <= MAX_PARTITION_VERSION and self._runs.learn(frame):
             return position
         if kind != _TOPIC:
             self._flush_runs()
-        if kind == _CHANGE and version <= NEWEST_CHANGE and self._change_runs is not None:
+        if kind == _CHANGE and version <= MAX_CHANGE_VERSION and self._change_runs is not None:
             taken = self._change_runs.decode_run(self._data, frame, self._remaining)
             if taken is not None:
                 self._remaining -= taken.size
@@ -171,15 +171,15 @@ def _decode_record(data: bytes, frame: RecordParts, kind: int, version: int) -> 
     """
     end = frame.end - 1
     try:
-        if kind == _CHANGE and version <= NEWEST_CHANGE:
+        if kind == _CHANGE and version <= MAX_CHANGE_VERSION:
             return read_partition_change(data, frame.body, end)
-        if kind == _PARTITION and version <= NEWEST_PARTITION:
+        if kind == _PARTITION and version <= MAX_PARTITION_VERSION:
             return read_partition(data, frame.body, end, version)
         if kind == _TOPIC and not version:
             return read_topic(data, frame.body, end)
         if kind in _TRANSACTION and not version:
             return TransactionMark(kind)
-        newest, read = BODIES.get(kind, (NO_TYPE, None))
+        newest, read = BODY_READERS.get(kind, (UNKNOWN_RECORD_TYPE, None))
         if read is None or version > newest:
             return UnreadableRecord(kind, version, is_malformed=False)
         wire = WireReader(data[frame.body : end], is_flexible=True)

@@ -19,11 +19,11 @@ from ktui.frozen import frozen
 
 _HEADER: Final = struct.Struct(">qiibIhiqqqhii")
 _LENGTH: Final = struct.Struct(">qi")
-SIZE_TOLD: Final = _LENGTH.size
+BATCH_PREFIX_BYTES: Final = _LENGTH.size
 """The size of a batch's offset and length fields, which the length excludes."""
 _CRC_START: Final = 21
 """The checksum covers everything from the attributes on."""
-LARGEST: Final = 64 << 20
+MAX_BATCH_BYTES: Final = 64 << 20
 """The largest accepted batch. Kafka's controllers write none above 8 MiB."""
 _MAGIC: Final = 2
 _CODEC: Final = 0x07
@@ -32,7 +32,7 @@ _MIN_RECORD_BYTES: Final = 7
 """The size of a record without a key and value."""
 
 
-class Damaged(ValueError):
+class CorruptLogBatchError(ValueError):
     """Raised for bytes that are not a valid batch.
 
     `position` is where the batch starts, and `next_position` is where the next batch may start.
@@ -61,52 +61,56 @@ class LogBatch:
     """The decompressed records."""
 
 
-def size_of(start: bytes) -> int:
+def batch_size(start: bytes) -> int:
     """Return the total size of the batch that begins with these bytes, or the prefix size if they are too few."""
-    return SIZE_TOLD + max(0, _LENGTH.unpack_from(start)[1]) if len(start) >= SIZE_TOLD else SIZE_TOLD
+    return (
+        BATCH_PREFIX_BYTES + max(0, _LENGTH.unpack_from(start)[1])
+        if len(start) >= BATCH_PREFIX_BYTES
+        else BATCH_PREFIX_BYTES
+    )
 
 
-def batch_at(data: bytes | memoryview, position: int) -> tuple[LogBatch | None, int]:
+def read_batch_at(data: bytes | memoryview, position: int) -> tuple[LogBatch | None, int]:
     """Return the batch at a position and the position after it, or None and the same position if it is incomplete.
 
-    Raises `Damaged` if the batch is invalid, has a wrong checksum or cannot be decompressed.
+    Raises `CorruptLogBatchError` if the batch is invalid, has a wrong checksum or cannot be decompressed.
     """
     remaining = len(data) - position
-    if remaining < SIZE_TOLD:
+    if remaining < BATCH_PREFIX_BYTES:
         return None, position
     base, length = _LENGTH.unpack_from(data, position)
-    if base < 0 or not _HEADER.size - SIZE_TOLD <= length <= LARGEST:
-        raise Damaged(position, f"invalid batch (offset {base}, length {length})")
-    if remaining < SIZE_TOLD + length:
+    if base < 0 or not _HEADER.size - BATCH_PREFIX_BYTES <= length <= MAX_BATCH_BYTES:
+        raise CorruptLogBatchError(position, f"invalid batch (offset {base}, length {length})")
+    if remaining < BATCH_PREFIX_BYTES + length:
         return None, position
-    end = position + SIZE_TOLD + length
+    end = position + BATCH_PREFIX_BYTES + length
     return _parse_batch(data, position, end), end
 
 
-def batches(data: bytes | memoryview, position: int = 0) -> Iterator[LogBatch]:
-    """Yield all complete batches from a position, ignoring an incomplete last batch. Raises `Damaged` for a
+def iter_log_batches(data: bytes | memoryview, position: int = 0) -> Iterator[LogBatch]:
+    """Yield all complete batches from a position, ignoring an incomplete last batch. Raises `CorruptLogBatchError` for a
     corrupt batch.
     """
     while True:
-        batch, position = batch_at(data, position)
+        batch, position = read_batch_at(data, position)
         if batch is None:
             return
         yield batch
 
 
 def _parse_batch(data: bytes | memoryview, position: int, end: int) -> LogBatch:
-    """Verify and decompress the batch between two positions. Raises `Damaged` if it is corrupt."""
+    """Verify and decompress the batch between two positions. Raises `CorruptLogBatchError` if it is corrupt."""
     head = _HEADER.unpack_from(data, position)
     base, _, epoch, magic, checksum, attributes, last_delta, _, newest, _, _, _, count = head
     if magic != _MAGIC:
-        raise Damaged(position, f"batch {base}: unknown format {magic}", end)
+        raise CorruptLogBatchError(position, f"batch {base}: unknown format {magic}", end)
     if crc32c(memoryview(data)[position + _CRC_START : end]) != checksum:
-        raise Damaged(position, f"batch {base}: checksum mismatch", end)
+        raise CorruptLogBatchError(position, f"batch {base}: checksum mismatch", end)
     codec, packed = attributes & _CODEC, memoryview(data)[position + _HEADER.size : end]
     try:
         records = decompress(codec, packed) if codec else bytes(packed)
     except AdapterError as error:
-        raise Damaged(position, f"batch {base}: {error}", end) from error
+        raise CorruptLogBatchError(position, f"batch {base}: {error}", end) from error
     if last_delta < 0 or count < 0 or count * _MIN_RECORD_BYTES > len(records):
-        raise Damaged(position, f"batch {base}: invalid record count", end)
+        raise CorruptLogBatchError(position, f"batch {base}: invalid record count", end)
     return LogBatch(base, base + last_delta, epoch, newest, bool(attributes & _CONTROL), count, records)

@@ -11,7 +11,7 @@ from typing import Final
 
 from ktui.adapters.client.protocol.primitive_types import WireReader, uvarint
 from ktui.adapters.cluster.events import SENSITIVE
-from ktui.adapters.cluster.redaction import shown_value
+from ktui.adapters.cluster.redaction import redact_value
 from ktui.adapters.metadata_log.decoding.records import (
     AclAdded,
     AclRemoved,
@@ -33,7 +33,7 @@ _UUID: Final = 16
 _SCRAM: Final[Mapping[int, str]] = {1: "SCRAM-SHA-256", 2: "SCRAM-SHA-512"}
 _CONFIG_TYPES: Final[Mapping[int, str]] = {2: "topic", 4: "broker", 16: "client-metrics", 32: "group"}
 
-Body = Callable[[WireReader, int], MetadataChange | None]
+BodyReader = Callable[[WireReader, int], MetadataChange | None]
 """A function that consumes the fields of a record of a given version. It returns None if the record is irrelevant."""
 _RESOURCES: Final[Mapping[int, str]] = {
     1: "ANY", 2: "TOPIC", 3: "GROUP", 4: "CLUSTER", 5: "TRANSACTIONAL_ID", 6: "DELEGATION_TOKEN", 7: "USER",
@@ -110,7 +110,7 @@ def _read_unregister_broker(wire: WireReader, _version: int) -> MetadataChange:
     return BrokerUnregistered(broker)
 
 
-def _make_fencing_reader(is_fenced: bool) -> Body:
+def _make_fencing_reader(is_fenced: bool) -> BodyReader:
     """Return a decoder for FenceBrokerRecord, or for UnfenceBrokerRecord if `is_fenced` is false."""
 
     def read(wire: WireReader, _version: int) -> MetadataChange:
@@ -146,7 +146,7 @@ def _read_config(wire: WireReader, _version: int) -> MetadataChange:
     resource_type = _CONFIG_TYPES.get(code, f"type {code}")
     resource_name, name, value = wire.string(), wire.string(), wire.nullable_string()
     _read_tagged_fields(wire)
-    return ConfigSet(resource_type, resource_name, name, shown_value(resource_type, name, value))
+    return ConfigSet(resource_type, resource_name, name, redact_value(resource_type, name, value))
 
 
 def _read_feature_level(wire: WireReader, _version: int) -> MetadataChange:
@@ -202,7 +202,7 @@ def _read_acl(wire: WireReader, _version: int) -> MetadataChange:
     acl_id, resource, name, pattern = wire.take(_UUID), _read_int8(wire), wire.string(), _read_int8(wire)
     principal, host, operation, permission = wire.string(), wire.string(), _read_int8(wire), _read_int8(wire)
     _read_tagged_fields(wire)
-    description = acl_sentence(
+    description = format_acl_record(
         principal,
         host,
         permission=permission,
@@ -256,7 +256,7 @@ def _unpack_float64(raw: bytes) -> float:
     return value
 
 
-BODIES: Final[Mapping[int, tuple[int, Body]]] = {
+BODY_READERS: Final[Mapping[int, tuple[int, BodyReader]]] = {
     RecordType.REGISTER_BROKER: (4, _read_register_broker),
     RecordType.UNREGISTER_BROKER: (0, _read_unregister_broker),
     RecordType.CONFIG: (0, _read_config),
@@ -283,7 +283,7 @@ BODIES: Final[Mapping[int, tuple[int, Body]]] = {
 """The newest supported version and the decoder of each record type."""
 
 
-def acl_sentence(
+def format_acl_record(
     principal: str, host: str, *, permission: int, operation: int, resource: int, pattern: int, name: str
 ) -> str:
     """Format an ACL from its wire codes, for example "User:a ALLOW READ on TOPIC LITERAL orders from *".

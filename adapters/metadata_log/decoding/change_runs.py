@@ -14,7 +14,7 @@ from functools import lru_cache
 from itertools import groupby
 from typing import Final, NamedTuple
 
-from ktui.adapters.metadata_log.decoding.partition_records import read_told
+from ktui.adapters.metadata_log.decoding.partition_records import read_change_fields
 from ktui.adapters.metadata_log.decoding.record_shapes import RecordParts
 from ktui.adapters.metadata_log.decoding.records import ISR_UNCHANGED, LEADER_UNCHANGED, PartitionChangeRun
 from ktui.aliases import method_aliases
@@ -39,7 +39,7 @@ class ChangeShape(NamedTuple):
     """A function that returns a record's partition index, topic ID and tagged field bytes."""
 
 
-class Taken(NamedTuple):
+class DecodedChanges(NamedTuple):
     """The result of decoding consecutive PartitionChange records."""
 
     parts: list[PartitionChangeRun | bytes]
@@ -51,13 +51,13 @@ class Taken(NamedTuple):
 
 
 @method_aliases(take="decode_run")
-class ChangeRuns:
+class ChangeRunDecoder:
     """A bulk decoder for PartitionChange records, which caches recently seen layouts by record length."""
 
     def __init__(self) -> None:
         self._shapes: dict[int, ChangeShape] = {}
 
-    def decode_run(self, data: bytes, frame: RecordParts, most: int) -> Taken | None:
+    def decode_run(self, data: bytes, frame: RecordParts, most: int) -> DecodedChanges | None:
         """Decode up to `most` consecutive records with known layouts, or return None if the first record fits none."""
         records = self._match_records(data, frame.start)
         if not records:
@@ -66,7 +66,9 @@ class ChangeRuns:
             if not records:
                 return None
         records = records[:most]
-        return Taken(list(self._split_into_runs(records)), len(records), frame.start + sum(map(len, records)))
+        return DecodedChanges(
+            list(self._split_into_runs(records)), len(records), frame.start + sum(map(len, records))
+        )
 
     def _match_records(self, data: bytes, start: int) -> list[bytes]:
         """Return the consecutive raw records from `start` that match a known layout."""
@@ -132,7 +134,7 @@ def _decode_leader_and_isr(fields: bytes) -> tuple[int, int]:
     are malformed.
     """
     try:
-        leader, replicas, isr, *more = read_told(fields, 0, len(fields))
+        leader, replicas, isr, *more = read_change_fields(fields, 0, len(fields))
     except (IndexError, struct.error, ValueError):
         return _NEEDS_FULL_DECODE
     if replicas is not None or more != [None, None, None]:

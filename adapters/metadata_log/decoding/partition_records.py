@@ -5,8 +5,8 @@ from __future__ import annotations
 import struct
 from typing import Final, TypeAlias
 
-from ktui.adapters.client.protocol.primitive_types import after_tags, uvarint
-from ktui.adapters.cluster.replica_sets import number_of
+from ktui.adapters.client.protocol.primitive_types import skip_tagged_fields, uvarint
+from ktui.adapters.cluster.replica_sets import intern_replicas
 from ktui.adapters.metadata_log.decoding.records import (
     LEADER_UNCHANGED,
     PartitionChanged,
@@ -22,13 +22,13 @@ _INT: Final = 4
 _RECOVERING: Final = 1
 _STATE_UNCHANGED: Final = -1
 _NO_TAG: Final = -1
-NEWEST_PARTITION: Final = 2
-NEWEST_CHANGE: Final = 2
+MAX_PARTITION_VERSION: Final = 2
+MAX_CHANGE_VERSION: Final = 2
 _WITH_DIRECTORIES: Final = 1
-MOST_PARTITIONS: Final = 1_000_000
+MAX_TOPIC_PARTITIONS: Final = 1_000_000
 """The upper bound for a partition index. A higher index means that the record is malformed."""
 
-Told: TypeAlias = tuple[int | None, int | None, int | None, bool | None, bool | None, bool | None]
+ChangeFields: TypeAlias = tuple[int | None, int | None, int | None, bool | None, bool | None, bool | None]
 """The fields of `PartitionChanged` that follow the topic and partition."""
 
 _MAX_CACHE_ENTRIES: Final = 65_536
@@ -36,13 +36,13 @@ _sets: Final[dict[bytes, int]] = {}
 """A cache from int32 arrays in wire format to replica set numbers."""
 
 
-def set_number(raw: bytes) -> int:
+def replica_set_number(raw: bytes) -> int:
     """Return the replica set number for broker IDs encoded as big-endian int32."""
     number = _sets.get(raw)
     if number is None:
         if len(_sets) >= _MAX_CACHE_ENTRIES:
             _sets.clear()
-        number = _sets[raw] = number_of(struct.unpack(f">{len(raw) // _INT}i", raw))
+        number = _sets[raw] = intern_replicas(struct.unpack(f">{len(raw) // _INT}i", raw))
     return number
 
 
@@ -52,7 +52,7 @@ def read_topic(data: bytes, position: int, end: int) -> TopicCreated:
     if not size:
         raise ValueError("a topic has no name")
     id_at = position + size - 1
-    _check_end(after_tags(data, id_at + _UUID), end)
+    _check_end(skip_tagged_fields(data, id_at + _UUID), end)
     return TopicCreated(data[position:id_at].decode(), data[id_at : id_at + _UUID])
 
 
@@ -78,7 +78,7 @@ def read_partition(data: bytes, position: int, end: int, version: int) -> Partit
     _check_end(position, end)
     _check_index(index)
     return PartitionSet(
-        topic, index, leader, leader_epoch, epoch, set_number(replicas or b""), set_number(isr or b""),
+        topic, index, leader, leader_epoch, epoch, replica_set_number(replicas or b""), replica_set_number(isr or b""),
         bool(removing), bool(adding), is_recovering,
     )  # fmt: skip
 
@@ -86,12 +86,12 @@ def read_partition(data: bytes, position: int, end: int, version: int) -> Partit
 def read_partition_change(data: bytes, position: int, end: int) -> PartitionChanged:
     """Decode the body of a PartitionChange record (versions 0 to 2), whose changes are all in tagged fields."""
     index, topic = _HEAD.unpack_from(data, position)
-    fields = read_told(data, position + _HEAD.size, end)
+    fields = read_change_fields(data, position + _HEAD.size, end)
     _check_index(index)
     return PartitionChanged(topic, index, *fields)
 
 
-def read_told(data: bytes, position: int, end: int) -> Told:
+def read_change_fields(data: bytes, position: int, end: int) -> ChangeFields:
     """Decode the tagged fields of a PartitionChange record, which must end exactly at `end`."""
     leader = replicas = isr = None
     removing = adding = is_recovering = None
@@ -126,7 +126,7 @@ def _check_end(position: int, end: int) -> None:
 
 def _check_index(index: int) -> None:
     """Raise ValueError if a partition index is out of range."""
-    if not 0 <= index < MOST_PARTITIONS:
+    if not 0 <= index < MAX_TOPIC_PARTITIONS:
         raise ValueError(f"partition {index}")
 
 
@@ -171,7 +171,7 @@ def _decode_replica_set(value: bytes) -> int | None:
     raw, position = _read_id_array(value, 0)
     if position != len(value):
         raise ValueError("an array's length does not match its field")
-    return None if raw is None else set_number(raw)
+    return None if raw is None else replica_set_number(raw)
 
 
 def _has_ids(value: bytes) -> bool | None:

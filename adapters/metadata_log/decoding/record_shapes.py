@@ -11,8 +11,8 @@ from operator import itemgetter
 from typing import Final, NamedTuple, TypeAlias
 
 from ktui.adapters.client.requests.metadata.tables import big_endian_column
-from ktui.adapters.cluster.replica_sets import NOT_TOLD, numbers_in
-from ktui.adapters.metadata_log.decoding.partition_records import set_number
+from ktui.adapters.cluster.replica_sets import UNREPORTED_REPLICA_SET, intern_replica_column
+from ktui.adapters.metadata_log.decoding.partition_records import replica_set_number
 from ktui.adapters.metadata_log.decoding.records import RecordType, TopicCreated
 from ktui.aliases import method_aliases
 
@@ -32,7 +32,7 @@ _ROWS_PER_CALL: Final = 64
 """The number of rows unpacked by one struct call."""
 _WITH_DIRECTORIES: Final = 1
 _NUMBER: Final = struct.Struct("=i")
-_UNREPORTED: Final = struct.pack("=i", NOT_TOLD)
+_UNREPORTED: Final = struct.pack("=i", UNREPORTED_REPLICA_SET)
 
 
 class RecordParts(NamedTuple):
@@ -49,7 +49,7 @@ class RecordParts(NamedTuple):
     end: int
 
 
-class RowForm:
+class RowLayout:
     """The fixed-width row layout of Partition records with given replica and directory counts and no tagged fields."""
 
     def __init__(
@@ -136,7 +136,7 @@ class RowForm:
 
     def _replica_set_column(self, block: bytes, offset: int, size: int) -> bytes:
         """Return the replica set number of each row's array of `size` broker IDs at `offset`."""
-        numbers = numbers_in(block, offset + 1, self.stride, size)
+        numbers = intern_replica_column(block, offset + 1, self.stride, size)
         if numbers is None:
             arrays = struct.Struct(f"{_INT * size}s{self.stride - _INT * size}x").iter_unpack(
                 block[offset + 1 :] + bytes(offset + 1)
@@ -152,7 +152,7 @@ class _ReplicaSetCache(dict[bytes, bytes]):
         """Compute and cache an array's set number, first clearing the cache if it is full."""
         if len(self) >= _MAX_CACHE_ENTRIES:
             self.clear()
-        number = self[array] = _NUMBER.pack(set_number(array))
+        number = self[array] = _NUMBER.pack(replica_set_number(array))
         return number
 
 
@@ -175,7 +175,7 @@ class RecordShape:
         lengths = head[:length_width].ljust(_VARINT_WIDTH, b"\0") + value_length.ljust(_VARINT_WIDTH, b"\0")
         bits = b"\x80" * (delta_width - 1) + bytes(1 + delta_more)
         self.lengths: Final = [bytes((byte,)) for byte in (*lengths, self.in_sync + 1, *bits)]
-        """The expected bytes at the length positions that `RowForm` checks."""
+        """The expected bytes at the length positions that `RowLayout` checks."""
         body = len(head) + delta_width + len(middle)
         self.topic: Final = body + _INT
         region = self.topic + _UUID
@@ -221,11 +221,11 @@ ShapedRows: TypeAlias = tuple[RecordShape, int]
 _Counts: TypeAlias = tuple[int, int, int]
 """The numbers of replicas, in-sync replicas and directories. The last is -1 if the record version has no directories.
 """
-_form: Final = lru_cache(maxsize=256)(RowForm)
+_form: Final = lru_cache(maxsize=256)(RowLayout)
 _shape: Final = lru_cache(maxsize=1024)(RecordShape)
 
 
-def shape_of(data: bytes, frame: RecordParts) -> RecordShape | None:
+def partition_record_shape(data: bytes, frame: RecordParts) -> RecordShape | None:
     """Return the shape of a Partition record, or None if it is unusual and must be decoded individually."""
     region = frame.body + _INT + _UUID
     try:
@@ -246,7 +246,7 @@ def shape_of(data: bytes, frame: RecordParts) -> RecordShape | None:
 
 
 @method_aliases(known="try_decode")
-class TopicRecords:
+class TopicRecordDecoder:
     """A fast decoder for the Topic records of a batch, which reuses field positions among records of equal length."""
 
     def __init__(self, data: bytes) -> None:

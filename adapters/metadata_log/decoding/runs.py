@@ -13,8 +13,13 @@ from operator import add, itemgetter
 from typing import Final, TypeAlias
 
 from ktui.adapters.client.requests.metadata.tables import ascending
-from ktui.adapters.metadata_log.decoding.partition_records import MOST_PARTITIONS
-from ktui.adapters.metadata_log.decoding.record_shapes import RecordParts, RecordShape, RowForm, shape_of
+from ktui.adapters.metadata_log.decoding.partition_records import MAX_TOPIC_PARTITIONS
+from ktui.adapters.metadata_log.decoding.record_shapes import (
+    RecordParts,
+    RecordShape,
+    RowLayout,
+    partition_record_shape,
+)
 from ktui.adapters.metadata_log.decoding.records import PartitionRun
 from ktui.aliases import method_aliases
 
@@ -29,28 +34,28 @@ _KEY: Final = 2
 """The number of leading bytes, which hold a record's length, by which its shape is looked up."""
 
 
-Run: TypeAlias = tuple[RecordShape, int, int, int]
+RecordRun: TypeAlias = tuple[RecordShape, int, int, int]
 """Consecutive records of one shape: the shape, the start and end positions, and the record count."""
 
-Cut: TypeAlias = tuple[int, PartitionRun | bytes]
+PositionedRun: TypeAlias = tuple[int, PartitionRun | bytes]
 """A position in a run's first record, used for sorting, and the decoded run or its raw bytes."""
 
 
 @method_aliases(cut="flush", take="collect")
-class Runs:
+class PartitionRunDecoder:
     """A bulk decoder that collects runs of Partition records in a batch, and converts them to columns together."""
 
     def __init__(self, data: bytes) -> None:
         self.rows = 0
         self._data = data
         self._shapes: dict[bytes, RecordShape] = {}
-        self._runs: dict[RowForm, list[Run]] = {}
+        self._runs: dict[RowLayout, list[RecordRun]] = {}
         """The collected runs by row layout. Runs with the same layout are converted together."""
         self._lookahead = _MIN_LOOKAHEAD
 
     def learn(self, frame: RecordParts) -> bool:
         """Remember a Partition record's shape. Return False if the record must be decoded individually."""
-        shape = shape_of(self._data, frame)
+        shape = partition_record_shape(self._data, frame)
         if shape is None:
             return False
         self._shapes[self._data[frame.start : frame.start + _KEY]] = shape
@@ -86,7 +91,7 @@ class Runs:
             decoded.sort(key=itemgetter(0))
         return [part for _, part in decoded]
 
-    def _decode_runs(self, runs: Sequence[Run]) -> list[Cut]:
+    def _decode_runs(self, runs: Sequence[RecordRun]) -> list[PositionedRun]:
         """Convert runs with the same layout into partition tables, bisecting them if verification fails.
 
         Adjacent records are assumed to be consecutive partitions of one topic, and the columns confirm this.
@@ -106,7 +111,7 @@ class Runs:
         indexes, *table = columns
         numbers, starts = memoryview(indexes).cast("i"), [0, *accumulate(sizes)]
         lowest = [numbers[start] for start in starts[:-1]]
-        is_possible = min(lowest) >= 0 and max(map(add, lowest, sizes)) <= MOST_PARTITIONS
+        is_possible = min(lowest) >= 0 and max(map(add, lowest, sizes)) <= MAX_TOPIC_PARTITIONS
         if not (is_possible and indexes == b"".join(map(ascending, sizes, lowest))):
             return self._bisect(runs)
         tables = [
@@ -115,7 +120,7 @@ class Runs:
         ]
         return list(zip(positions, map(PartitionRun, ids, lowest, tables), strict=True))
 
-    def _bisect(self, runs: Sequence[Run]) -> list[Cut]:
+    def _bisect(self, runs: Sequence[RecordRun]) -> list[PositionedRun]:
         """Decode each half of the runs separately to isolate an irregular record, or return a few rows as raw bytes."""
         if sum([rows for _, _, _, rows in runs]) <= _MIN_BISECT_ROWS:
             return [(start, self._data[start:end]) for _, start, end, _ in runs]
@@ -127,7 +132,7 @@ class Runs:
         return self._decode_runs(runs[:half]) + self._decode_runs(runs[half:])
 
 
-def _merge_adjacent(runs: Sequence[Run]) -> tuple[list[int], list[int]]:
+def _merge_adjacent(runs: Sequence[RecordRun]) -> tuple[list[int], list[int]]:
     """Merge adjacent runs, and return the position of each group's topic ID and each group's record count."""
     positions: list[int] = []
     sizes: list[int] = []

@@ -11,7 +11,7 @@ from typing import Final
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.rates.exact import ExactRates
-from ktui.adapters.rates.sampling.http_counters import CountersAt
+from ktui.adapters.rates.sampling.http_counters import MetricsEndpoint
 
 PERIOD_S: Final = 5.0
 
@@ -25,7 +25,8 @@ class MetricsPoller(Poller):
         super().__init__(state)
         self._exact = exact
         self._endpoints = {
-            broker: CountersAt(url, state.target.via) for broker, url in state.target.metrics_urls.items()
+            broker: MetricsEndpoint(url, state.target.via)
+            for broker, url in state.target.metrics_urls.items()
         }
 
     def period_s(self) -> float:
@@ -37,7 +38,7 @@ class MetricsPoller(Poller):
             *(self._poll_broker(broker, endpoint) for broker, endpoint in self._endpoints.items())
         )
 
-    async def _poll_broker(self, broker: int, endpoint: CountersAt) -> None:
+    async def _poll_broker(self, broker: int, endpoint: MetricsEndpoint) -> None:
         """Fetch one broker's counters and update its rates, or report the failure."""
         where = f"broker {broker}"
         try:

@@ -8,16 +8,16 @@ from typing import Final
 
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.rates.frames import Steps
-from ktui.adapters.rates.track import Track
+from ktui.adapters.rates.track import TopicRateTracker
 from ktui.aliases import method_aliases
 
-SMALL_PARTITIONS: Final = 1_000
+SMALL_CLUSTER_PARTITIONS: Final = 1_000
 """The partition count up to which all topics of a cluster are sampled every tick."""
 IDLE_S: Final = 60.0
 """The time without traffic after which a topic is no longer sampled every tick."""
-VISIBLE_PARTITIONS: Final = 5_000
+MAX_VISIBLE_PARTITIONS: Final = 5_000
 """The number of visible partitions that get priority. Further visible topics are treated like any other."""
-AT_ONCE: Final = 500
+TOPICS_PER_STEP: Final = 500
 
 
 @method_aliases(follow="update_metadata", is_due_always="is_sampled_every_tick", turns_of="build_schedule")
@@ -28,7 +28,7 @@ class BusyTopics:
     """
 
     def __init__(self, room_bytes: float) -> None:
-        self.tracks: dict[str, Track] = {}
+        self.tracks: dict[str, TopicRateTracker] = {}
         self.turns = 1
         """The number of ticks in which every active topic is sampled once."""
         self.is_changed = True
@@ -47,10 +47,10 @@ class BusyTopics:
         """
         if topics is not self._topics:
             self._topics = topics
-            self.is_small = topics.partition_count <= SMALL_PARTITIONS
+            self.is_small = topics.partition_count <= SMALL_CLUSTER_PARTITIONS
             for number, track in enumerate(list(self.tracks.values()), 1):
                 self._refresh(track, topics.get(track.name), gone)
-                if number % AT_ONCE == 0:
+                if number % TOPICS_PER_STEP == 0:
                     yield
             if self.is_small:
                 self._add_topics(topic for topic in topics if topic.name not in self.tracks)
@@ -60,7 +60,7 @@ class BusyTopics:
         missing = (topics.get(name) for name in visible if name not in self.tracks)
         self._add_topics(topic for topic in missing if topic is not None)
 
-    def _refresh(self, track: Track, topic: Topic | None, gone: set[str]) -> None:
+    def _refresh(self, track: TopicRateTracker, topic: Topic | None, gone: set[str]) -> None:
         """Update, replace or remove a tracker to match its topic. Deleted and recreated topics are added to `gone`."""
         if topic is None:
             del self.tracks[track.name]
@@ -70,21 +70,21 @@ class BusyTopics:
         is_recreated = None not in (topic.id, track.id) and topic.id != track.id
         if is_recreated or topic.partition_count < len(track.rates):
             gone.add(track.name)
-            self.put(Track(topic))  # an in-flight response belongs to the old tracker
+            self.put(TopicRateTracker(topic))  # an in-flight response belongs to the old tracker
         elif track.update_metadata(topic):
             self.is_changed = True
 
     def _add_topics(self, topics: Iterable[Topic]) -> None:
         """Start sampling these topics with new trackers."""
         for topic in topics:
-            self.put(Track(topic))
+            self.put(TopicRateTracker(topic))
 
-    def put(self, track: Track) -> None:
+    def put(self, track: TopicRateTracker) -> None:
         """Add a topic's tracker, so that the topic is sampled every tick."""
         self.tracks[track.name] = track
         self.is_changed = True
 
-    def drop_idle(self, clock: float) -> list[Track]:
+    def drop_idle(self, clock: float) -> list[TopicRateTracker]:
         """Remove and return the trackers of topics that are not visible and have had no recent traffic."""
         if self.is_small:
             return []
@@ -98,7 +98,7 @@ class BusyTopics:
         self.is_changed = self.is_changed or bool(idle)
         return idle
 
-    def build_schedule(self) -> list[list[Track]]:
+    def build_schedule(self) -> list[list[TopicRateTracker]]:
         """Divide the trackers into groups that fit the traffic budget.
 
         The first group is sampled every tick, and the remaining groups take turns.
@@ -116,10 +116,10 @@ class BusyTopics:
         size = ceil(len(others) / self.turns)
         return [every_tick, *(others[start : start + size] for start in range(0, self.turns * size, size))]
 
-    def _split_by_priority(self) -> tuple[list[Track], list[Track]]:
+    def _split_by_priority(self) -> tuple[list[TopicRateTracker], list[TopicRateTracker]]:
         """Return the trackers of the visible topics that fit the partition limit, and all other trackers."""
-        priority: list[Track] = []
-        remaining = VISIBLE_PARTITIONS
+        priority: list[TopicRateTracker] = []
+        remaining = MAX_VISIBLE_PARTITIONS
         for name in self.visible:
             track = self.tracks.get(name)
             if track is not None and (remaining := remaining - len(track.rates)) >= 0:
@@ -127,7 +127,7 @@ class BusyTopics:
         priority_names = {track.name for track in priority}
         return priority, [track for track in self.tracks.values() if track.name not in priority_names]
 
-    def is_sampled_every_tick(self, track: Track) -> bool:
+    def is_sampled_every_tick(self, track: TopicRateTracker) -> bool:
         """Return whether a topic is sampled every tick instead of in rotation."""
         return self.turns == 1 or track.name in self._always
 
@@ -138,7 +138,9 @@ class BusyTopics:
         return sum(t.cost_bytes for t in every) + sum(t.cost_bytes for t in others) / self.turns
 
 
-def by_leader(tracks: Iterable[Track]) -> Iterator[tuple[int, Track, tuple[int, ...]]]:
+def iter_leader_partitions(
+    tracks: Iterable[TopicRateTracker],
+) -> Iterator[tuple[int, TopicRateTracker, tuple[int, ...]]]:
     """Yield (leader, tracker, partition indexes) for each leader of each topic."""
     for track in tracks:
         for leader, indexes in track.groups:

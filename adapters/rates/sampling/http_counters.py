@@ -15,14 +15,14 @@ from ktui.adapters.common.daemon_thread import start
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, ProtocolError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.rates.exact import Counters
+from ktui.adapters.rates.exact import BrokerCounters
 from ktui.adapters.rates.metrics_text import jolokia_request, parse_jolokia, parse_prometheus
-from ktui.adapters.routes.login_turns import NotLetIn, turns_at
-from ktui.adapters.routes.route import Route
-from ktui.adapters.routes.web import NoRedirects, opener
+from ktui.adapters.routes.login_turns import CredentialsRejectedError, login_gate_for
+from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.routes.web import NoRedirects, create_opener
 
 TIMEOUT_S: Final = 4.0
-MOST_BYTES: Final = 30_000_000
+MAX_RESPONSE_BYTES: Final = 30_000_000
 
 
 def check_url(url: str) -> None:
@@ -32,13 +32,13 @@ def check_url(url: str) -> None:
         raise ConfigError(f"metrics address {url}: expected http://HOST:PORT/… or https://HOST:PORT/…")
 
 
-class CountersAt:
+class MetricsEndpoint:
     """A client for one broker's metrics URL.
 
     A request that times out continues in its thread, and no second request starts until it ends.
     """
 
-    def __init__(self, url: str, via: Route | None = None) -> None:
+    def __init__(self, url: str, via: Tunnel | None = None) -> None:
         """Validate the URL, which may contain credentials. Raises ConfigError if it is invalid.
 
         A URL that contains /jolokia is queried as Jolokia, and any other as Prometheus text.
@@ -48,11 +48,11 @@ class CountersAt:
         parts = urlsplit(url)
         self._url = parts._replace(netloc=parts.netloc.rpartition("@")[2]).geturl()
         self._via = via
-        self._in_flight: asyncio.Future[Counters | Exception] | None = None
+        self._in_flight: asyncio.Future[BrokerCounters | Exception] | None = None
         self.read_at = 0.0
         """The `time.monotonic()` at which the last counters were read, regardless of when they are processed."""
 
-    async def fetch(self, *, timeout_s: float = TIMEOUT_S) -> Counters:
+    async def fetch(self, *, timeout_s: float = TIMEOUT_S) -> BrokerCounters:
         """Return the broker's current counters.
 
         Raises NoResponseError if the request fails or times out, or ProtocolError if the response is unusable.
@@ -69,17 +69,17 @@ class CountersAt:
             raise NoResponseError(f"{self._url}: {_failure_reason(outcome)}") from outcome
         return outcome
 
-    def _request_counters(self) -> Counters:
+    def _request_counters(self) -> BrokerCounters:
         """Fetch the counters and record when they were read. Runs in a worker thread."""
         requested_at = time.monotonic()
         request = partial(_request_counters, self._url, self._via, self._address.login)
         has_credentials = self._address.login is not None
-        counters = turns_at(self._address).run(request) if has_credentials else request()
+        counters = login_gate_for(self._address).run(request) if has_credentials else request()
         self.read_at = (requested_at + time.monotonic()) / 2
         return counters
 
 
-def _request_counters(url: str, via: Route | None, credentials: Secret | None) -> Counters:
+def _request_counters(url: str, via: Tunnel | None, credentials: Secret | None) -> BrokerCounters:
     """Send a blocking HTTP request to a Jolokia or Prometheus URL, and parse the counters.
 
     Raises ProtocolError if the response is too large, malformed or has no relevant metrics.
@@ -94,22 +94,22 @@ def _request_counters(url: str, via: Route | None, credentials: Secret | None) -
         request.data = jolokia_request()
         request.add_header("Content-Type", "application/json")
     try:
-        with opener(via, NoRedirects).open(request, timeout=TIMEOUT_S) as response:
-            data = response.read(MOST_BYTES + 1)
+        with create_opener(via, NoRedirects).open(request, timeout=TIMEOUT_S) as response:
+            data = response.read(MAX_RESPONSE_BYTES + 1)
     except urllib.error.HTTPError as error:
         with error:
             make_error = partial(NoResponseError, f"{url}: HTTP {error.code} {error.reason}")
         if credentials is not None and error.code == http.client.UNAUTHORIZED:
-            raise NotLetIn(make_error) from None
+            raise CredentialsRejectedError(make_error) from None
         raise make_error() from None
-    if len(data) > MOST_BYTES:
-        raise ProtocolError(f"{url}: the response is larger than {MOST_BYTES // 1_000_000} MB")
+    if len(data) > MAX_RESPONSE_BYTES:
+        raise ProtocolError(f"{url}: the response is larger than {MAX_RESPONSE_BYTES // 1_000_000} MB")
     text = data.decode(errors="replace")
     try:
         counters = parse_jolokia(text) if is_jolokia else parse_prometheus(text.splitlines())
     except ValueError as error:
         raise ProtocolError(f"{url}: {error}") from error
-    if counters == Counters():
+    if counters == BrokerCounters():
         raise ProtocolError(f"{url}: found no metrics for bytes in, bytes out or request handler idle time")
     return counters
 

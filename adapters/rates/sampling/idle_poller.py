@@ -12,45 +12,45 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.steps import StepPace, Steps, in_steps
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.polling.poller import Poller
-from ktui.adapters.rates.sampling.idle_topics import IdleLook, IdleTopics, Look, Round
-from ktui.adapters.rates.sampling.offsets_line import OffsetsAnswer, OffsetsLine, Request
-from ktui.adapters.rates.sampling.offsets_requests import requests_for
+from ktui.adapters.rates.sampling.idle_topics import IdleCheckResult, IdleTopics, OffsetSample, TopicCursor
+from ktui.adapters.rates.sampling.offsets_line import LeaderOffsetsRequest, OffsetsChannel, RawOffsetsResponse
+from ktui.adapters.rates.sampling.offsets_requests import build_offset_requests
 from ktui.adapters.rates.sampling.poller import RatesPoller
-from ktui.adapters.rates.sleep import SleepWatch
+from ktui.adapters.rates.sleep import SleepDetector
 from ktui.adapters.rates.track import ENTRY_BYTES
 
 FIRST_PERIOD_S: Final = 1.0
 PERIOD_S: Final = 2.0
-ROUND_LEAST_S: Final = 10.0
+MIN_CYCLE_S: Final = 10.0
 """The minimum interval between samples of an idle topic."""
-LEAST_PART: Final = 0.2
+MIN_BUDGET_SHARE: Final = 0.2
 """The fraction of the traffic budget that is always available for idle topics."""
-FIRST_ROUNDS: Final = 2
-FIRST_FACTOR: Final = 4
+INITIAL_CYCLES: Final = 2
+INITIAL_BUDGET_FACTOR: Final = 4
 """The budget multiplier for the first two cycles, which discover the active topics."""
 TOPIC_ENTRIES_BYTES: Final = 150
 """The network overhead of a topic, excluding partitions, with a typical name and up to three leaders."""
-PLANNED_PARTITIONS: Final = 50_000
+MAX_CACHED_PARTITIONS: Final = 50_000
 """The partition count up to which requests are cached, which takes one or two megabytes."""
-MOST_REMEMBERED: Final = 1_000
+MAX_DIGESTS: Final = 1_000
 """The maximum number of response digests, which exceeds one cycle of the largest cluster."""
 
 
 class _Exchange(NamedTuple):
     """A ListOffsets request, its undecoded response, and the channel that carried them."""
 
-    channel: OffsetsLine
-    request: Request
-    response: OffsetsAnswer
+    channel: OffsetsChannel
+    request: LeaderOffsetsRequest
+    response: RawOffsetsResponse
 
 
 class _TopicBatch(NamedTuple):
     """The topics that are sampled in one poll, with their requests."""
 
     topics: list[Topic]
-    requests: Mapping[int, list[Request]]
+    requests: Mapping[int, list[LeaderOffsetsRequest]]
     """The requests by leader."""
     next_row: int
     """The index of the topic at which the next batch starts."""
@@ -64,12 +64,12 @@ class IdleTopicsPoller(Poller):
     def __init__(self, rates: RatesPoller) -> None:
         super().__init__(rates.state)
         self._rates = rates
-        self._cursor = Round()
+        self._cursor = TopicCursor()
         self._batches: dict[int, _TopicBatch] = {}
         """The cached batches by starting index. They are valid for the topics and schedule in `_batches_key`."""
         self._batches_key: tuple[object, object] = (None, None)
         self._known = IdleTopics()
-        self._sleep = SleepWatch()
+        self._sleep = SleepDetector()
         self._idle_digests: dict[int, int] = {}
         """For each request digest, the digest of the responses that showed no traffic."""
         self._names = rates.names
@@ -81,7 +81,7 @@ class IdleTopicsPoller(Poller):
     @property
     def _is_steady(self) -> bool:
         """Return whether the initial discovery cycles are complete."""
-        return self._cursor.rounds >= FIRST_ROUNDS
+        return self._cursor.rounds >= INITIAL_CYCLES
 
     async def poll(self) -> None:
         """Sample the next batch of idle topics."""
@@ -96,7 +96,7 @@ class IdleTopicsPoller(Poller):
             rested.clear()
         if self._check_unreachable(snapshot):
             return
-        if len(self._idle_digests) > MOST_REMEMBERED:
+        if len(self._idle_digests) > MAX_DIGESTS:
             self._idle_digests.clear()
         batch = await self._next_batch(snapshot.topics)
         if batch.topics:
@@ -131,21 +131,21 @@ class IdleTopicsPoller(Poller):
             return batch
         is_steady = self._is_steady
         selected = self._cursor.next(topics, self._rates.hot.tracks, self._budget_bytes(topics))
-        batch = _TopicBatch(selected, await in_steps(requests_for(selected)), self._cursor.row)
-        if is_steady and topics.partition_count <= PLANNED_PARTITIONS:
+        batch = _TopicBatch(selected, await run_steps(build_offset_requests(selected)), self._cursor.row)
+        if is_steady and topics.partition_count <= MAX_CACHED_PARTITIONS:
             self._batches[first] = batch
         return batch
 
     def _budget_bytes(self, topics: TopicMap) -> float:
         """Return the number of bytes of network traffic that the next poll may use."""
         if not self._is_steady:
-            return self.state.target.rates_bytes_per_s * FIRST_PERIOD_S * FIRST_FACTOR
+            return self.state.target.rates_bytes_per_s * FIRST_PERIOD_S * INITIAL_BUDGET_FACTOR
         budget = self.state.target.rates_bytes_per_s * PERIOD_S
-        remaining = max(budget - self._rates.hot.bytes_per_tick * PERIOD_S, budget * LEAST_PART)
+        remaining = max(budget - self._rates.hot.bytes_per_tick * PERIOD_S, budget * MIN_BUDGET_SHARE)
         cycle_bytes = ENTRY_BYTES * topics.partition_count + TOPIC_ENTRIES_BYTES * len(topics)
-        return min(remaining, cycle_bytes * PERIOD_S / ROUND_LEAST_S)
+        return min(remaining, cycle_bytes * PERIOD_S / MIN_CYCLE_S)
 
-    async def _sample(self, topics: list[Topic], requests: Mapping[int, list[Request]]) -> None:
+    async def _sample(self, topics: list[Topic], requests: Mapping[int, list[LeaderOffsetsRequest]]) -> None:
         """Request the end offsets of a batch and update the rates. Unchanged responses are not decoded again."""
         by_leader = await asyncio.gather(
             *(self._query_leader(leader, leader_requests) for leader, leader_requests in requests.items())
@@ -157,11 +157,11 @@ class IdleTopicsPoller(Poller):
         if exchanges and self._idle_digests.get(request_digest) == response_digest:
             still = self._known.confirm([topic.name for topic in topics], exchanges[-1].response.at)
             if still is not None:
-                self._apply_result(IdleLook((), still, ()))
+                self._apply_result(IdleCheckResult((), still, ()))
                 return
         await self._process_responses(topics, exchanges)
 
-    async def _query_leader(self, leader: int, requests: list[Request]) -> list[_Exchange]:
+    async def _query_leader(self, leader: int, requests: list[LeaderOffsetsRequest]) -> list[_Exchange]:
         """Send requests to one leader, and return the responses received before the first failure."""
         exchanges: list[_Exchange] = []
         channel = self._rates.lines.for_broker(leader)
@@ -180,19 +180,19 @@ class IdleTopicsPoller(Poller):
 
         Responses that show no traffic are remembered by digest, so identical responses need no decoding.
         """
-        sample = Look([(topic, column(topic.table, Column.LEADER)) for topic in topics])
+        sample = OffsetSample([(topic, column(topic.table, Column.LEADER)) for topic in topics])
         throttle_ms = 0
         for channel, _, response in exchanges:
             try:
-                decoded = await in_steps(decode(response.version, response.data))
+                decoded = await run_steps(decode(response.version, response.data))
             except AdapterError as error:
                 self.state.set_fault(self._rates.what, f"broker {channel.broker}", str(error))
                 continue
             channel.throttle(decoded.answer.throttle_ms)
             throttle_ms += decoded.answer.throttle_ms
-            await in_steps(_collect_offsets(decoded.answer, response.at, sample))
-        results: list[IdleLook] = []
-        await in_steps(self._known.classify(sample, results))
+            await run_steps(_collect_offsets(decoded.answer, response.at, sample))
+        results: list[IdleCheckResult] = []
+        await run_steps(self._known.classify(sample, results))
         (result,) = results
         request_digest, response_digest = _digests(exchanges)
         self._idle_digests.pop(request_digest, None)
@@ -200,7 +200,7 @@ class IdleTopicsPoller(Poller):
             self._idle_digests[request_digest] = response_digest
         self._apply_result(result)
 
-    def _apply_result(self, result: IdleLook) -> None:
+    def _apply_result(self, result: IdleCheckResult) -> None:
         """Record which topics are idle or unknown, and promote the topics with traffic to hot topics."""
         rates, store = self._rates, self._rates.store
         at, clock = time.time(), time.monotonic()
@@ -224,9 +224,9 @@ def _digests(exchanges: list[_Exchange]) -> tuple[int, int]:
     )
 
 
-def _collect_offsets(response: EndOffsets, at: float, sample: Look) -> Steps[None]:
+def _collect_offsets(response: EndOffsets, at: float, sample: OffsetSample) -> Steps[None]:
     """Copy the error-free end offsets of a response into a sample, yielding to the event loop."""
-    pace, rows, offsets = StepPace(), response.rows, response.offsets
+    pace, rows, offsets = StepTimer(), response.rows, response.offsets
     for name, first, end in rows.topics:
         if any(rows.errors[first:end]):
             known = [row for row in range(first, end) if not rows.errors[row]]

@@ -8,33 +8,33 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.rates.frames import Steps
-from ktui.adapters.rates.track import ENTRY_BYTES, TOPIC_BYTES, Track
+from ktui.adapters.rates.track import ENTRY_BYTES, TOPIC_BYTES, TopicRateTracker
 from ktui.aliases import method_aliases
 
-NOT_TOLD: Final = -1
+NOT_REPORTED: Final = -1
 NO_LEADER: Final = -2
-AT_ONCE: Final = 500
+TOPICS_PER_STEP: Final = 500
 _MICRO: Final = 1_000_000
 
 
-class Moved(NamedTuple):
+class ActivatedTopic(NamedTuple):
     """An idle topic that has received records since its previous sample, taken at monotonic time `since`."""
 
-    track: Track
+    track: TopicRateTracker
     since: float
 
 
-class IdleLook(NamedTuple):
+class IdleCheckResult(NamedTuple):
     """The result of checking idle topics: those with traffic, those still idle, and those unknown."""
 
-    moved: Sequence[Moved]
+    moved: Sequence[ActivatedTopic]
     still: Sequence[tuple[str, float]]
     """The topics without traffic, each with the time since which it is known to be idle."""
     unsure: Sequence[str]
     """The topics whose activity could not be determined."""
 
 
-class Round:
+class TopicCursor:
     """A cursor that cycles endlessly through a cluster's topics, one batch at a time."""
 
     def __init__(self) -> None:
@@ -57,19 +57,19 @@ class Round:
             self.row += 1
             if topic.name not in skipped and topic.table:
                 batch.append(topic)
-                room_bytes -= cost_of(topic)
+                room_bytes -= sample_cost_bytes(topic)
                 if room_bytes <= 0:
                     break
         return batch
 
 
-def cost_of(topic: Topic) -> int:
+def sample_cost_bytes(topic: Topic) -> int:
     """Estimate the request and response bytes of sampling a topic, assuming up to three leaders."""
     count = topic.partition_count
     return ENTRY_BYTES * count + min(count, 3) * (TOPIC_BYTES + 2 * len(topic.name))
 
 
-class Look:
+class OffsetSample:
     """The end offsets of a batch of topics, collected as the responses arrive."""
 
     def __init__(self, topics: Iterable[tuple[Topic, Sequence[int]]]) -> None:
@@ -78,7 +78,7 @@ class Look:
         self._offsets: dict[str, array[int]] = {}
         for topic, leaders in topics:
             self.topics[topic.name] = topic
-            placeholders = (NOT_TOLD if leader >= 0 else NO_LEADER for leader in leaders)
+            placeholders = (NOT_REPORTED if leader >= 0 else NO_LEADER for leader in leaders)
             self._offsets[topic.name] = array("q", [0, *placeholders])
 
     def put(self, topic: str, indexes: Sequence[int], offsets: Sequence[int], at: float) -> None:
@@ -105,17 +105,17 @@ class IdleTopics:
     def __init__(self) -> None:
         self._known: dict[str, array[int]] = {}
 
-    def classify(self, look: Look, verdict: list[IdleLook]) -> Steps:
+    def classify(self, look: OffsetSample, verdict: list[IdleCheckResult]) -> Steps:
         """Classify each sampled topic as active, idle or unknown by comparing it with its previous sample.
 
         Yields to the event loop, and appends the result to `verdict`.
         """
-        moved, still, unsure = list[Moved](), list[tuple[str, float]](), list[str]()
+        moved, still, unsure = list[ActivatedTopic](), list[tuple[str, float]](), list[str]()
         for number, (name, current) in enumerate(look.items(), 1):
             previous, self._known[name] = self._known.get(name), current
-            if NOT_TOLD in current[1:]:
+            if NOT_REPORTED in current[1:]:
                 unsure.append(name)
-            elif previous is None or len(previous) != len(current) or NOT_TOLD in previous[1:]:
+            elif previous is None or len(previous) != len(current) or NOT_REPORTED in previous[1:]:
                 pass
             elif previous[1:] == current[1:]:
                 still.append((name, previous[0] / _MICRO))
@@ -123,12 +123,14 @@ class IdleTopics:
                 unsure.append(name)
             else:
                 moved.append(
-                    Moved(_tracker_from_samples(look.topics[name], previous, current), previous[0] / _MICRO)
+                    ActivatedTopic(
+                        _tracker_from_samples(look.topics[name], previous, current), previous[0] / _MICRO
+                    )
                 )
                 del self._known[name]
-            if number % AT_ONCE == 0:
+            if number % TOPICS_PER_STEP == 0:
                 yield
-        verdict.append(IdleLook(moved, still, unsure))
+        verdict.append(IdleCheckResult(moved, still, unsure))
 
     def confirm(self, names: Sequence[str], at: float) -> list[tuple[str, float]] | None:
         """Record that these topics' offsets were unchanged at `at`, and return the time of each one's previous
@@ -154,9 +156,9 @@ class IdleTopics:
         return self._known.keys()
 
 
-def _tracker_from_samples(topic: Topic, previous: array[int], current: array[int]) -> Track:
+def _tracker_from_samples(topic: Topic, previous: array[int], current: array[int]) -> TopicRateTracker:
     """Create a rate tracker for a topic, initialised from two consecutive samples."""
-    track = Track(topic)
+    track = TopicRateTracker(topic)
     previous_at, at = previous[0] / _MICRO, current[0] / _MICRO
     for index, (before, after) in enumerate(zip(previous[1:], current[1:], strict=True)):
         if before >= 0 and after >= 0:

@@ -10,78 +10,87 @@ from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.response_times import timed
-from ktui.adapters.client.protocol.error_codes import refusal
+from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.offsets.table import EndOffsets, decode
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.steps import in_steps
-from ktui.adapters.rates.keys import MeasuredRate, Method
-from ktui.adapters.rates.sampling.offsets_line import OffsetsAnswer, OffsetsLine, OffsetsLinks, Request
-from ktui.adapters.rates.sampling.offsets_requests import requests_for
+from ktui.adapters.common.steps import run_steps
+from ktui.adapters.rates.keys import MeasuredRate, RateMethod
+from ktui.adapters.rates.sampling.offsets_line import (
+    LeaderOffsetsRequest,
+    OffsetsChannel,
+    OffsetsLinks,
+    RawOffsetsResponse,
+)
+from ktui.adapters.rates.sampling.offsets_requests import build_offset_requests
 from ktui.frozen import frozen
 
 _pause = asyncio.sleep
 LOG_DIRS_S: Final = 10.0
-EXACT: Final = 0.005
+MAX_MARGIN_RATIO: Final = 0.005
 """The accepted uncertainty of a sample's timestamp, as a fraction of the measured interval."""
-ASKED_AGAIN: Final = 6
+MAX_RETRIES: Final = 6
 """The maximum number of times a request is repeated to get a more precise timestamp."""
-TOLD: Final = 0.03
+WARNING_ERROR_RATIO: Final = 0.03
 """The possible relative error of a rate above which a warning is reported."""
 
 TimedOffset = tuple[float, int]
 """A monotonic time, and the end offset or size at that time."""
-Places = dict[str, dict[int, TimedOffset]]
+PartitionReadings = dict[str, dict[int, TimedOffset]]
 """Timed readings by topic and partition index."""
 
 
 @frozen
-class Measured:
+class ThroughputMeasurement:
     """The measured rates by topic, and the failures that occurred while measuring."""
 
     topics: Mapping[str, MeasuredRate] = field(default_factory=dict)
-    faults: tuple[Fault, ...] = ()
+    faults: tuple[ReadFailure, ...] = ()
 
 
 @dataclass(slots=True)
 class _ClusterSample:
     """The end offsets and replica sizes of a cluster, read at about the same time."""
 
-    offsets: Places = field(default_factory=dict)
-    sizes: Places = field(default_factory=dict)
+    offsets: PartitionReadings = field(default_factory=dict)
+    sizes: PartitionReadings = field(default_factory=dict)
     margins: dict[int, float] = field(default_factory=dict)
     """The uncertainty of each broker's offset timestamps, in seconds."""
-    faults: dict[tuple[str, str], Fault] = field(default_factory=dict)
+    faults: dict[tuple[str, str], ReadFailure] = field(default_factory=dict)
 
     def fail(self, what: str, where: str, error: AdapterError | str) -> None:
         """Record a failure or warning for a kind of data (`what`) at a location (`where`)."""
-        self.faults[what, where] = Fault(what, where, str(error), time.time())
+        self.faults[what, where] = ReadFailure(what, where, str(error), time.time())
 
 
-async def measure_rates(pool: OffsetsLinks, snapshot: ClusterSnapshot, seconds: float) -> Measured:
+async def measure_rates(
+    pool: OffsetsLinks, snapshot: ClusterSnapshot, seconds: float
+) -> ThroughputMeasurement:
     """Measure the throughput of all topics from two samples taken `seconds` apart.
 
     A broker that fails to respond affects only its own topics.
     """
     topics = list(snapshot.topics)
-    channels = {broker.id: OffsetsLine(pool, broker.id, timeout_s=LOG_DIRS_S) for broker in snapshot.brokers}
+    channels = {
+        broker.id: OffsetsChannel(pool, broker.id, timeout_s=LOG_DIRS_S) for broker in snapshot.brokers
+    }
     up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
-    first = await _sample_cluster(pool, channels, topics, up, seconds * EXACT)
+    first = await _sample_cluster(pool, channels, topics, up, seconds * MAX_MARGIN_RATIO)
     await _pause(seconds)
-    second = await _sample_cluster(pool, channels, topics, up, seconds * EXACT)
+    second = await _sample_cluster(pool, channels, topics, up, seconds * MAX_MARGIN_RATIO)
     _warn_if_imprecise(first, second, seconds)
     rates = {topic.name: _topic_rate(topic, first, second) for topic in topics}
-    return Measured(rates, tuple((first.faults | second.faults).values()))
+    return ThroughputMeasurement(rates, tuple((first.faults | second.faults).values()))
 
 
 def _warn_if_imprecise(first: _ClusterSample, second: _ClusterSample, seconds: float) -> None:
     """Add a warning for each broker that responded so slowly that its rates are imprecise."""
     for broker in first.margins.keys() & second.margins.keys():
         error = (first.margins[broker] + second.margins[broker]) / seconds
-        if error > TOLD:
+        if error > WARNING_ERROR_RATIO:
             reason = (
                 f"rates are accurate only to within {100 * error:.0f} % because the broker responds slowly. "
                 "Measure over a longer interval"
@@ -91,14 +100,14 @@ def _warn_if_imprecise(first: _ClusterSample, second: _ClusterSample, seconds: f
 
 async def _sample_cluster(
     pool: OffsetsLinks,
-    channels: Mapping[int, OffsetsLine],
+    channels: Mapping[int, OffsetsChannel],
     topics: list[Topic],
     up: Iterable[int],
     margin_s: float,
 ) -> _ClusterSample:
     """Read the end offsets of the topics and the replica sizes of the brokers in `up`, concurrently."""
     sample = _ClusterSample()
-    requests = await in_steps(requests_for(topics))
+    requests = await run_steps(build_offset_requests(topics))
     sizes = asyncio.gather(*(_sample_sizes(pool, broker, sample) for broker in up))
     await asyncio.gather(
         *(
@@ -111,13 +120,15 @@ async def _sample_cluster(
     return sample
 
 
-async def _request_precise_offsets(channel: OffsetsLine, request: Request, margin_s: float) -> OffsetsAnswer:
+async def _request_precise_offsets(
+    channel: OffsetsChannel, request: LeaderOffsetsRequest, margin_s: float
+) -> RawOffsetsResponse:
     """Repeat a request until its timestamp is within `margin_s`, and return the most precisely timed response.
 
     Gives up after a fixed number of retries.
     """
     best = await channel.send(request)
-    for _ in range(ASKED_AGAIN):
+    for _ in range(MAX_RETRIES):
         if best.margin_s <= margin_s:
             break
         best = min(best, await channel.send(request), key=lambda response: response.margin_s)
@@ -125,13 +136,13 @@ async def _request_precise_offsets(channel: OffsetsLine, request: Request, margi
 
 
 async def _sample_offsets(
-    channel: OffsetsLine, requests: Iterable[Request], sample: _ClusterSample, margin_s: float
+    channel: OffsetsChannel, requests: Iterable[LeaderOffsetsRequest], sample: _ClusterSample, margin_s: float
 ) -> None:
     """Add one broker's end offsets to the sample, stopping at the first failed request."""
     for request in requests:
         try:
             response = await _request_precise_offsets(channel, request, margin_s)
-            decoded = await in_steps(decode(response.version, response.data))
+            decoded = await run_steps(decode(response.version, response.data))
         except AdapterError as error:
             sample.fail("throughput", f"broker {channel.broker}", error)
             return
@@ -148,7 +159,7 @@ def _collect_offsets(response: EndOffsets, at: float, broker: int, sample: _Clus
             if not rows.errors[row]:
                 known[rows.indexes[row]] = (at, response.offsets[row])
                 continue
-            error = refusal(rows.errors[row], needs=f"Describe on topic {name}")
+            error = error_for_code(rows.errors[row], needs=f"Describe on topic {name}")
             sample.fail("throughput", f"{name} on broker {broker}", error)
 
 
@@ -181,7 +192,7 @@ def _topic_rate(topic: Topic, first: _ClusterSample, second: _ClusterSample) -> 
         return MeasuredRate(None, None, None)
     messages = sum(rate for rate, _ in filter(None, growths))
     if not messages:
-        return MeasuredRate(0.0, 0.0, Method.LOG_GROWTH)
+        return MeasuredRate(0.0, 0.0, RateMethod.LOG_GROWTH)
     sizes_before, sizes_after = first.sizes.get(topic.name, {}), second.sizes.get(topic.name, {})
     keys = [_replica_key(leader, index) for index, leader in led]
     sizes = [_growth(sizes_before.get(key), sizes_after.get(key)) for key in keys]
@@ -202,7 +213,7 @@ def _estimate_byte_rate(
     if not records:
         return MeasuredRate(messages, None, None)
     mean = sum(size for size, _ in grown) / records
-    return MeasuredRate(messages, messages * mean, Method.LOG_GROWTH)
+    return MeasuredRate(messages, messages * mean, RateMethod.LOG_GROWTH)
 
 
 def _growth(before: TimedOffset | None, after: TimedOffset | None) -> tuple[float, int] | None:

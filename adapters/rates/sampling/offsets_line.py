@@ -16,19 +16,19 @@ from ktui.adapters.client.requests.offsets.wire import (
     LATEST,
     OffsetsEntry,
     encode,
-    form_of,
+    offsets_format,
     version_for,
 )
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
 from ktui.aliases import method_aliases
 
-ANSWER_S: Final = 2.0
-REMEMBERED_S: Final = 15.0
+RESPONSE_TIMEOUT_S: Final = 2.0
+FAILURE_EXPIRY_S: Final = 15.0
 """The time for which a failure counts if no further request is sent."""
-SILENT_AFTER: Final = 5
+BACKOFF_AFTER_FAILURES: Final = 5
 """The number of consecutive failures after which a broker is queried less often."""
-SILENT_AGAIN_S: Final = 5.0
+BACKOFF_S: Final = 5.0
 
 
 class OffsetsLinks(Protocol):
@@ -38,7 +38,7 @@ class OffsetsLinks(Protocol):
         """Return a link to a node on the given lane."""
 
 
-class OffsetsAnswer(NamedTuple):
+class RawOffsetsResponse(NamedTuple):
     """An undecoded ListOffsets response with its estimated timestamp."""
 
     data: bytes
@@ -50,7 +50,7 @@ class OffsetsAnswer(NamedTuple):
 
 
 @dataclass(slots=True)
-class Request:
+class LeaderOffsetsRequest:
     """A ListOffsets request for partitions of one leader, encoded once per API version."""
 
     entries: tuple[OffsetsEntry, ...]
@@ -66,13 +66,13 @@ class Request:
 
 
 @method_aliases(ask="send", forgive="reset_failures", is_left_alone="is_backing_off", wait="throttle")
-class OffsetsLine:
+class OffsetsChannel:
     """A channel that sends ListOffsets requests to one broker, one at a time, and tracks its failures.
 
     An unresponsive broker affects only its own partitions.
     """
 
-    def __init__(self, pool: OffsetsLinks, broker: int, *, timeout_s: float = ANSWER_S) -> None:
+    def __init__(self, pool: OffsetsLinks, broker: int, *, timeout_s: float = RESPONSE_TIMEOUT_S) -> None:
         self.broker = broker
         self.error: AdapterError | None = None
         """The error of the last request, or None if it succeeded."""
@@ -89,19 +89,19 @@ class OffsetsLine:
     def is_backing_off(self) -> bool:
         """Return whether requests are paused because of throttling or repeated recent failures."""
         now = time.monotonic()
-        is_silent = self._failures >= SILENT_AFTER and now - self._failed_at < SILENT_AGAIN_S
+        is_silent = self._failures >= BACKOFF_AFTER_FAILURES and now - self._failed_at < BACKOFF_S
         return is_silent or now < self._throttled_until
 
     @property
     def has_failed(self) -> bool:
         """Return whether the last request failed, and did so recently."""
-        return self.error is not None and time.monotonic() - self._failed_at < REMEMBERED_S
+        return self.error is not None and time.monotonic() - self._failed_at < FAILURE_EXPIRY_S
 
     def reset_failures(self) -> None:
         """Clear the failures of a broker that is known to be gone, so that they do not count when it returns."""
         self.error, self._failures = None, 0
 
-    async def send(self, request: Request) -> OffsetsAnswer:
+    async def send(self, request: LeaderOffsetsRequest) -> RawOffsetsResponse:
         """Send a request and return the undecoded response. Raises AdapterError, which is also stored in `error`."""
         async with self._lock:
             try:
@@ -109,7 +109,7 @@ class OffsetsLine:
                 body = request.body(version)
                 with timed() as timing:
                     data = await self._link.request(
-                        API_KEY, version, body, is_flexible=form_of(version).is_flexible
+                        API_KEY, version, body, is_flexible=offsets_format(version).is_flexible
                     )
             except AdapterError as error:
                 self.error, self._failed_at = error, time.monotonic()
@@ -117,7 +117,7 @@ class OffsetsLine:
                 raise
         self.error, self._failures = None, 0
         self.bytes += len(body) + len(data)
-        return OffsetsAnswer(data, version, timing.at, timing.margin_s)
+        return RawOffsetsResponse(data, version, timing.at, timing.margin_s)
 
     def throttle(self, throttle_ms: int) -> None:
         """Start backing off for the throttle time that the broker returned."""
@@ -126,21 +126,21 @@ class OffsetsLine:
 
 
 @method_aliases(to="for_broker")
-class OffsetsLines:
+class OffsetsChannels:
     """The offset channels of all brokers, each created on first use."""
 
     def __init__(self, pool: OffsetsLinks) -> None:
         self._pool = pool
-        self._channels: dict[int, OffsetsLine] = {}
+        self._channels: dict[int, OffsetsChannel] = {}
 
-    def for_broker(self, broker: int) -> OffsetsLine:
+    def for_broker(self, broker: int) -> OffsetsChannel:
         """Return the channel to a broker, creating it if necessary."""
         channel = self._channels.get(broker)
         if channel is None:
-            channel = self._channels[broker] = OffsetsLine(self._pool, broker)
+            channel = self._channels[broker] = OffsetsChannel(self._pool, broker)
         return channel
 
     @property
-    def known(self) -> Mapping[int, OffsetsLine]:
+    def known(self) -> Mapping[int, OffsetsChannel]:
         """Return the channels created so far, by broker ID."""
         return self._channels

@@ -6,14 +6,14 @@ from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
-from ktui.adapters.client.requests.offsets.table import EndOffsets, Rows
+from ktui.adapters.client.requests.offsets.table import EndOffsets, OffsetRows
 from ktui.adapters.client.requests.offsets.template import RepeatedResponses
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.steps import StepPace, Steps, in_steps
-from ktui.adapters.rates.sampling.busy_topics import by_leader
-from ktui.adapters.rates.sampling.offsets_line import OffsetsLine, Request
-from ktui.adapters.rates.sampling.offsets_requests import packed
-from ktui.adapters.rates.track import Track
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.rates.sampling.busy_topics import iter_leader_partitions
+from ktui.adapters.rates.sampling.offsets_line import LeaderOffsetsRequest, OffsetsChannel
+from ktui.adapters.rates.sampling.offsets_requests import batch_by_leader
+from ktui.adapters.rates.track import TopicRateTracker
 from ktui.aliases import method_aliases
 
 STALE_LEADER: Final = frozenset({
@@ -26,27 +26,27 @@ STALE_LEADER: Final = frozenset({
 class _TopicRows(NamedTuple):
     """The range of rows in a response that belongs to one topic's tracker."""
 
-    track: Track
+    track: TopicRateTracker
     indexes: Sequence[int]
     first: int
     end: int
 
 
 @method_aliases(confirm="flush_unchanged", is_still="is_unchanged_since", take="apply_response")
-class Share:
+class LeaderBatch:
     """A reusable ListOffsets request for up to 5,000 partitions of one leader, with the trackers it updates."""
 
-    def __init__(self, leader: int, parts: Sequence[tuple[Track, Sequence[int]]]) -> None:
+    def __init__(self, leader: int, parts: Sequence[tuple[TopicRateTracker, Sequence[int]]]) -> None:
         self.leader = leader
-        self.request = Request(tuple((track.name, indexes) for track, indexes in parts))
+        self.request = LeaderOffsetsRequest(tuple((track.name, indexes) for track, indexes in parts))
         self.refusals: dict[str, int] = {}
         """The error codes of the last response, by topic."""
         self._parts = tuple(parts)
         self._tracks = {track.name: track for track, _ in parts}
         self._decoders: dict[int, RepeatedResponses] = {}
-        self._rows: Rows | None = None
+        self._rows: OffsetRows | None = None
         self._topic_rows: tuple[_TopicRows, ...] = ()
-        self._failed: tuple[tuple[Track, list[int]], ...] = ()
+        self._failed: tuple[tuple[TopicRateTracker, list[int]], ...] = ()
         self._offsets: Sequence[int] = ()
         self._unchanged_at: float | None = None
         """The time of the last response, if it was unchanged and has not been passed to the trackers yet."""
@@ -55,7 +55,7 @@ class Share:
         """Return whether a response arrived after the monotonic time `since` and showed no traffic."""
         return self._unchanged_at is not None and self._unchanged_at > since
 
-    async def sample(self, line: OffsetsLine) -> None:
+    async def sample(self, line: OffsetsChannel) -> None:
         """Request the end offsets and pass them to the trackers.
 
         Raises AdapterError if the request fails, after marking the partitions as not sampled.
@@ -63,7 +63,7 @@ class Share:
         try:
             response = await line.send(self.request)
             decoder = self._decoders.setdefault(response.version, RepeatedResponses(response.version))
-            decoded = await in_steps(decoder.decode(response.data))
+            decoded = await run_steps(decoder.decode(response.data))
         except AdapterError:
             self.fail()
             raise
@@ -71,7 +71,7 @@ class Share:
         if decoded.rows is self._rows and decoded.offsets == self._offsets and not self._failed:
             self._unchanged_at = response.at
         else:
-            await in_steps(self.apply_response(decoded, response.at))
+            await run_steps(self.apply_response(decoded, response.at))
 
     def flush_unchanged(self) -> None:
         """Pass the last unchanged response to the trackers, which are not updated while there is no traffic."""
@@ -88,7 +88,7 @@ class Share:
 
     def apply_response(self, answer: EndOffsets, at: float) -> Steps[None]:
         """Pass the offsets of a response to the trackers, yielding to the event loop."""
-        pace = StepPace()
+        pace = StepTimer()
         self.flush_unchanged()
         if answer.rows is not self._rows:
             yield from self._map_rows(answer.rows)
@@ -101,12 +101,12 @@ class Share:
         for track, refused in self._failed:
             track.fail(refused)
 
-    def _map_rows(self, rows: Rows) -> Steps[None]:
+    def _map_rows(self, rows: OffsetRows) -> Steps[None]:
         """Map the rows of a response to their trackers, and record leader epochs and partition errors.
 
         Rows with an error do not count as samples.
         """
-        pace, bound, failed = StepPace(), list[_TopicRows](), list[tuple[Track, list[int]]]()
+        pace, bound, failed = StepTimer(), list[_TopicRows](), list[tuple[TopicRateTracker, list[int]]]()
         self.refusals = {}
         for name, first, end in rows.topics:
             track = self._tracks.get(name)
@@ -130,6 +130,9 @@ class Share:
         self._rows, self._topic_rows, self._failed = rows, tuple(bound), tuple(failed)
 
 
-def shares_of(tracks: Iterable[Track]) -> Steps[list[Share]]:
+def build_leader_batches(tracks: Iterable[TopicRateTracker]) -> Steps[list[LeaderBatch]]:
     """Build the batches that cover all partitions of these topics, yielding to the event loop."""
-    return [Share(leader, parts) for leader, parts in (yield from packed(by_leader(tracks)))]
+    return [
+        LeaderBatch(leader, parts)
+        for leader, parts in (yield from batch_by_leader(iter_leader_partitions(tracks)))
+    ]

@@ -8,33 +8,33 @@ from collections.abc import Callable, Iterable, Mapping, Sequence, Set
 from itertools import chain
 from typing import Final
 
-from ktui.adapters.client.protocol.error_code_list import PERMISSION
+from ktui.adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.steps import Steps, in_steps
+from ktui.adapters.common.steps import Steps, run_steps
 from ktui.adapters.polling.poller import Poller, PollState
-from ktui.adapters.rates.meter import Meter
+from ktui.adapters.rates.meter import TrafficMeter
 from ktui.adapters.rates.sampling.busy_topics import BusyTopics
-from ktui.adapters.rates.sampling.offsets_line import OffsetsLines
-from ktui.adapters.rates.sampling.offsets_share import STALE_LEADER, Share, shares_of
-from ktui.adapters.rates.sleep import SleepWatch
+from ktui.adapters.rates.sampling.offsets_line import OffsetsChannels
+from ktui.adapters.rates.sampling.offsets_share import STALE_LEADER, LeaderBatch, build_leader_batches
+from ktui.adapters.rates.sleep import SleepDetector
 from ktui.adapters.rates.store import RateStore, Tick
-from ktui.adapters.rates.track import Track
-from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
+from ktui.adapters.rates.track import TopicRateTracker
+from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
 from ktui.aliases import method_aliases
 
 TICK_S: Final = 1.0
-ANSWERS_S: Final = 0.7
+RESPONSE_WAIT_S: Final = 0.7
 """The time that a tick waits for responses. Later responses count towards the next tick."""
-HOT_PART: Final = 0.8
+HOT_BUDGET_SHARE: Final = 0.8
 """The fraction of the traffic budget that visible and active topics may use."""
-SETTLED: Final = 8
+SETTLED_TICKS: Final = 8
 """The number of ticks without traffic after which all rates are zero, so that the last frame can be repeated."""
-IDLE_ROUND_S: Final = 10.0
-SIZES_SOON: Final = (3, 13)
+CLEANUP_INTERVAL_S: Final = 10.0
+EARLY_SIZE_TICKS: Final = (3, 13)
 """The ticks at which log sizes are refreshed, so that mean record sizes are known soon after startup."""
-SIZES_SOON_PARTITIONS: Final = 20_000
+EARLY_SIZE_MAX_PARTITIONS: Final = 20_000
 WHAT: Final = "throughput"
 
 
@@ -49,25 +49,25 @@ class RatesPoller(Poller):
         state: PollState,
         snapshot: Callable[[], ClusterSnapshot],
         *,
-        on_view: Callable[[RatesView], None] = lambda view: None,
+        on_view: Callable[[RatesSnapshot], None] = lambda view: None,
         on_stale_leaders: Callable[[], None] = lambda: None,
         look_at_sizes: Callable[[], None] = lambda: None,
     ) -> None:
         super().__init__(state)
         self.snapshot = snapshot
         self.store = RateStore()
-        self.lines = OffsetsLines(state.pool)
-        self.hot = BusyTopics(state.target.rates_bytes_per_s * HOT_PART)
-        self.view: RatesView = EMPTY_VIEW
+        self.lines = OffsetsChannels(state.pool)
+        self.hot = BusyTopics(state.target.rates_bytes_per_s * HOT_BUDGET_SHARE)
+        self.view: RatesSnapshot = EMPTY_RATES
         self.rested: set[str] = set()
         """The topics that are no longer sampled every tick. The idle topics poller drains this set."""
         self._pinned: Sequence[str] = ()
         self._on_view = on_view
         self._on_stale_leaders = on_stale_leaders
         self._refresh_sizes = look_at_sizes
-        self._meter = Meter()
-        self._sleep = SleepWatch()
-        self.turns: list[list[Share]] = [[]]
+        self._meter = TrafficMeter()
+        self._sleep = SleepDetector()
+        self.turns: list[list[LeaderBatch]] = [[]]
         """The batches for every tick, followed by the batches of each turn. The list is replaced when the hot
         topics change.
         """
@@ -110,16 +110,16 @@ class RatesPoller(Poller):
                 task.cancel()
             raise
         await self._finish_tick(snapshot)
-        if self._number in SIZES_SOON and snapshot.topics.partition_count <= SIZES_SOON_PARTITIONS:
+        if self._number in EARLY_SIZE_TICKS and snapshot.topics.partition_count <= EARLY_SIZE_MAX_PARTITIONS:
             self._refresh_sizes()
 
     async def _update_schedule(self, snapshot: ClusterSnapshot) -> None:
         """Update the hot topics from the metadata snapshot, and rebuild the requests if they changed."""
         gone: set[str] = set()
         watched = [*sorted(self.state.watched), *self._pinned]
-        await in_steps(self.hot.update_metadata(snapshot.topics, watched, gone))
+        await run_steps(self.hot.update_metadata(snapshot.topics, watched, gone))
         now = time.monotonic()
-        if now - self._cleaned_at > IDLE_ROUND_S:
+        if now - self._cleaned_at > CLEANUP_INTERVAL_S:
             self._cleaned_at = now
             idle = self.hot.drop_idle(now)
             self.rested.update(track.name for track in idle)
@@ -129,7 +129,9 @@ class RatesPoller(Poller):
         self.store.forget(gone)
         if self.hot.is_changed:
             self._catch_up_trackers(self._finished_at or now)
-            self.turns = [await in_steps(shares_of(tracks)) for tracks in self.hot.build_schedule()]
+            self.turns = [
+                await run_steps(build_leader_batches(tracks)) for tracks in self.hot.build_schedule()
+            ]
         self.store.partitions.select_topics(
             self._partition_counts(self._pinned), self._partition_counts(self.hot.visible)
         )
@@ -143,7 +145,7 @@ class RatesPoller(Poller):
         """Refresh `names`, and return the topics that are in the store but no longer in the cluster."""
         if topics is self._indexed_topics:
             return set()
-        self._indexed_topics, self.names = topics, await in_steps(_topic_names(topics))
+        self._indexed_topics, self.names = topics, await run_steps(_topic_names(topics))
         return self.store.names() - self.names
 
     async def _sample(self) -> None:
@@ -153,7 +155,7 @@ class RatesPoller(Poller):
         """
         every_tick, *turns = self.turns
         due = [*every_tick, *(turns[self._number % len(turns)] if turns else [])]
-        by_leader: dict[int, list[Share]] = {}
+        by_leader: dict[int, list[LeaderBatch]] = {}
         for share in due:
             by_leader.setdefault(share.leader, []).append(share)
         waiting = []
@@ -163,13 +165,13 @@ class RatesPoller(Poller):
                 self._running[leader] = task
                 waiting.append(task)
         if waiting:
-            await asyncio.wait(waiting, timeout=ANSWERS_S)
+            await asyncio.wait(waiting, timeout=RESPONSE_WAIT_S)
         for leader, task in list(self._running.items()):
             if task.done():
                 del self._running[leader]
                 task.result()
 
-    async def _sample_leader(self, leader: int, shares: list[Share]) -> None:
+    async def _sample_leader(self, leader: int, shares: list[LeaderBatch]) -> None:
         """Sample one leader's batches in order, and report any errors. A failure also fails the remaining batches."""
         channel, where = self.lines.for_broker(leader), f"broker {leader}"
         error_codes: dict[str, int] = {}
@@ -189,7 +191,7 @@ class RatesPoller(Poller):
         """Signal stale leader metadata and report authorization failures, based on a leader's error codes."""
         if any(code in STALE_LEADER for code in error_codes.values()):
             self._on_stale_leaders()
-        forbidden = sorted(name for name, code in error_codes.items() if code in PERMISSION)
+        forbidden = sorted(name for name, code in error_codes.items() if code in AUTHORIZATION_ERRORS)
         where = f"topics on broker {leader}"
         if forbidden:
             more = f" and {len(forbidden) - 1} more" if len(forbidden) > 1 else ""
@@ -208,7 +210,7 @@ class RatesPoller(Poller):
         began = self._finished_at if self._finished_at is not None else clock - tick_s
         self._finished_at = clock
 
-        def patience_s(track: Track) -> float:
+        def patience_s(track: TopicRateTracker) -> float:
             """Return how old a topic's samples may be while it waits for its turn."""
             return 0.0 if self.hot.is_sampled_every_tick(track) else period_s + tick_s
 
@@ -219,11 +221,11 @@ class RatesPoller(Poller):
         }
         if self._can_repeat_frame(began, brokers):
             self._repeated_ticks += 1
-            await in_steps(self.store.repeat(at, clock))
+            await run_steps(self.store.repeat(at, clock))
         else:
             self._catch_up_trackers(began)
             tick = Tick(at, clock, began, clock - began, patience_s, brokers)
-            await in_steps(self.store.record_tick(tick, self.hot.tracks))
+            await run_steps(self.store.record_tick(tick, self.hot.tracks))
         self._clear_obsolete_faults(snapshot)
         traffic = [counters for _, counters in self.state.traffic()]
         own = self._meter.update(
@@ -242,7 +244,7 @@ class RatesPoller(Poller):
         is_idle = self.hot.turns == 1 and all(share.is_unchanged_since(began) for share in self.turns[0])
         is_idle = is_idle and brokers == self._responding
         self._responding, self._idle_ticks = brokers, self._idle_ticks + 1 if is_idle else 0
-        if self._idle_ticks <= SETTLED:
+        if self._idle_ticks <= SETTLED_TICKS:
             return False
         return self._repeated_ticks > 0 or not any(
             track.activity.moving for track in self.hot.tracks.values()
@@ -287,7 +289,7 @@ class RatesPoller(Poller):
     async def record_log_sizes(self, broker: int, sizes: Mapping[str, Mapping[int, int]], at: float) -> None:
         """Update the record size estimates from a broker's replica sizes, read at monotonic time `at`."""
         tracks = list(self.hot.tracks.values())
-        await in_steps(self.store.sizes.observe(broker, sizes, at, tracks))
+        await run_steps(self.store.sizes.observe(broker, sizes, at, tracks))
 
 
 def _is_leader(broker: int, snapshot: ClusterSnapshot) -> bool:

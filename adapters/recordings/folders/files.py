@@ -14,29 +14,29 @@ _NAME_PATTERN: Final = re.compile(r"\d{8}T\d{6}Z\.ktui")
 _TIMESTAMP_FORMAT: Final = "%Y%m%dT%H%M%SZ"
 
 
-class Named(NamedTuple):
+class TimestampedFile(NamedTuple):
     """The path of a recording, and the start time in its file name in seconds since the epoch."""
 
     at: int
     path: Path
 
 
-def name_for(at: int) -> str:
+def recording_file_name(at: int) -> str:
     """Return the file name for a recording that starts at `at`. The names sort chronologically."""
     return f"{datetime.fromtimestamp(at, UTC):{_TIMESTAMP_FORMAT}}.ktui"
 
 
-def files_in(folder: Path) -> list[Named]:
+def list_recordings(folder: Path) -> list[TimestampedFile]:
     """List the recordings in a directory, oldest first. Raises OSError if it cannot be read."""
     found = []
     for path in folder.iterdir():
         if _NAME_PATTERN.fullmatch(path.name) and not path.is_dir():
             with suppress(ValueError):  # not a real date
-                found.append(Named(int(datetime.fromisoformat(path.stem).timestamp()), path))
+                found.append(TimestampedFile(int(datetime.fromisoformat(path.stem).timestamp()), path))
     return sorted(found)
 
 
-def is_own(path: Path) -> bool:
+def is_recorder_file(path: Path) -> bool:
     """Return whether a recorder wrote this file, which the name alone does not prove.
 
     A file whose header was truncated by a kill also counts.

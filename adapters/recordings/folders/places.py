@@ -10,13 +10,13 @@ from typing import Final
 from urllib.parse import quote
 
 from ktui.adapters.changes.audit import default_state_folder
-from ktui.adapters.recordings.folders.files import files_in
+from ktui.adapters.recordings.folders.files import list_recordings
 
 _MAX_NAME_BYTES: Final = 255
 """The file name limit of common file systems. A list of bootstrap servers can exceed it."""
 
 
-def folder_in(parent: Path, name: str) -> Path:
+def cluster_directory(parent: Path, name: str) -> Path:
     """Return the subdirectory of `parent` for one cluster. `name` is its profile name or address."""
     return parent / _as_file_name(name)
 
@@ -35,7 +35,7 @@ def _pointer_path(name: str) -> Path:
     return default_state_folder() / "recorded" / _as_file_name(name)
 
 
-def leave_note(name: str, folder: Path) -> None:
+def register_directory(name: str, folder: Path) -> None:
     """Save the location of a cluster's recordings, so that the same user's consoles can find them.
 
     Errors are ignored, because a service without a state directory must still be able to record.
@@ -47,19 +47,19 @@ def leave_note(name: str, folder: Path) -> None:
         pointer.write_bytes(os.fsencode(folder.absolute()))
 
 
-def recorded_folder(name: str, parent: Path | None = None) -> Path | None:
+def locate_recordings(name: str, parent: Path | None = None) -> Path | None:
     """Return the directory with the cluster's newest recording, or None if there is none.
 
     The candidates are the cluster's subdirectory of `parent` and the directory that a recorder registered. An
     unreadable directory can be returned too, so that opening it reports the error.
     """
-    candidates = [] if parent is None else [folder_in(parent, name)]
+    candidates = [] if parent is None else [cluster_directory(parent, name)]
     with suppress(OSError):
         candidates.append(Path(os.fsdecode(_pointer_path(name).read_bytes())))
     found: list[tuple[int, Path]] = []
     for directory in candidates:
         try:
-            found += [(newest.at, directory) for newest in files_in(directory)[-1:]]
+            found += [(newest.at, directory) for newest in list_recordings(directory)[-1:]]
         except PermissionError:
             found.append((0, directory))
         except (OSError, ValueError):

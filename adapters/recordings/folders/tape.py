@@ -9,16 +9,16 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.recordings.documents import Broken, Step
-from ktui.adapters.recordings.folders.files import files_in
-from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, FRAME_HEADER_BYTES, frame_header
+from ktui.adapters.recordings.documents import DataLossStep, Step
+from ktui.adapters.recordings.folders.files import list_recordings
+from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, FRAME_HEADER_BYTES, parse_frame_header
 from ktui.adapters.recordings.recording import Recording
 
-MOST_OPEN: Final = 4
+MAX_OPEN_FILES: Final = 4
 _MAX_LISTED_FILES: Final = 5
 
 
-class FolderTape:
+class DirectoryTape:
     """A tape that plays the recordings in a directory, as far as they were written when it was created.
 
     Raises ConfigError if none of them can be played.
@@ -29,7 +29,7 @@ class FolderTape:
         self._open_recordings: dict[Path, Recording] = {}
         self._corruption: dict[Path, str] = {}
         try:
-            files = files_in(folder)
+            files = list_recordings(folder)
         except OSError as error:
             raise ConfigError(f"{folder}: {error.strerror or error}") from error
         started = [
@@ -97,7 +97,7 @@ class FolderTape:
             recording = self._open_recording(index)
             if recording is None:
                 previous_ends_at = None
-                yield Broken(self._start_times[index], f"{self._paths[index].name} cannot be read")
+                yield DataLossStep(self._start_times[index], f"{self._paths[index].name} cannot be read")
                 continue
             is_lost = yield from recording.continue_steps(
                 chapter_at, in_full_at, needs_opening=previous_ends_at != recording.begins_at
@@ -117,7 +117,7 @@ class FolderTape:
             self._corruption[path] = str(error)
             return None
         self._open_recordings[path] = recording
-        if len(self._open_recordings) > MOST_OPEN:
+        if len(self._open_recordings) > MAX_OPEN_FILES:
             oldest = next(iter(self._open_recordings))
             self._record_damage(oldest, self._open_recordings.pop(oldest))
         return recording
@@ -139,20 +139,20 @@ def _read_start_time(path: Path, named_at: float) -> float | None:
             size = file.seek(0, 2)
     except OSError:
         return named_at
-    header = frame_header(head, FILE_HEADER_BYTES)
+    header = parse_frame_header(head, FILE_HEADER_BYTES)
     if size < FILE_HEADER_BYTES + FRAME_HEADER_BYTES + (0 if header is None else header.size):
         return None
     return named_at if header is None else header.at
 
 
-def tape_of(folder: Path) -> FolderTape:
+def open_directory_tape(folder: Path) -> DirectoryTape:
     """Open the recordings in `folder`, or in its only subdirectory that has any.
 
     Raises ConfigError if there are no recordings, or if several clusters are recorded there.
     """
     try:
-        subdirectories = [] if files_in(folder) else sorted(filter(_has_recordings, folder.iterdir()))
-        is_empty = not subdirectories and not files_in(folder)
+        subdirectories = [] if list_recordings(folder) else sorted(filter(_has_recordings, folder.iterdir()))
+        is_empty = not subdirectories and not list_recordings(folder)
     except OSError as error:
         raise ConfigError(f"{folder}: {error.strerror or error}") from error
     if is_empty:
@@ -166,12 +166,12 @@ def tape_of(folder: Path) -> FolderTape:
         raise ConfigError(
             f"{folder} contains recordings of several clusters ({names}); choose one, for example with {command}"
         )
-    return FolderTape(subdirectories[0] if subdirectories else folder)
+    return DirectoryTape(subdirectories[0] if subdirectories else folder)
 
 
 def _has_recordings(path: Path) -> bool:
     """Return whether `path` is a readable directory that contains a recording."""
     try:
-        return bool(files_in(path))
+        return bool(list_recordings(path))
     except OSError:
         return False

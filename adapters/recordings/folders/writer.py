@@ -10,15 +10,20 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.recordings.folders.files import Named, files_in, is_own, name_for
-from ktui.adapters.recordings.folders.places import leave_note
+from ktui.adapters.recordings.folders.files import (
+    TimestampedFile,
+    is_recorder_file,
+    list_recordings,
+    recording_file_name,
+)
+from ktui.adapters.recordings.folders.places import register_directory
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.writer import RecordingFile
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-FILE_S: Final = 3_600
-LEAST_FILES: Final = 10
+FILE_DURATION_S: Final = 3_600
+MIN_FILES: Final = 10
 """The minimum number of files that share the size limit, so that deleting one loses little."""
 _MIN_STATES_PER_FILE: Final = 3
 """A file may grow to this multiple of its state's size, however small the limit is."""
@@ -28,7 +33,7 @@ _DIRECTORY_MODE: Final = 0o750
 
 
 @frozen
-class Keeping:
+class RecordingRetention:
     """The age and size limits for one cluster's recordings. The limit that is reached first applies."""
 
     seconds: float = 14 * 86_400.0
@@ -36,13 +41,13 @@ class Keeping:
 
 
 @method_aliases(make_room="free_space")
-class RecordingFolder:
+class RecordingDirectory:
     """A store that appends frames to hourly files in a directory, which is locked against other writers while open."""
 
     cluster_id: str | None = None
     """Always None, so that recording continues when a cluster is recreated under the same name."""
 
-    def __init__(self, path: Path, keeping: Keeping) -> None:
+    def __init__(self, path: Path, keeping: RecordingRetention) -> None:
         """Create the directory if necessary, and lock it. Raises ConfigError if it cannot be written."""
         self.path, self.keeping = path, keeping
         self.limit_bytes = keeping.bytes
@@ -53,7 +58,7 @@ class RecordingFolder:
         self._others_bytes = 0
         try:
             self._lock: int | None = _lock_directory(path)
-            files = files_in(path)
+            files = list_recordings(path)
         except BlockingIOError:
             raise ConfigError(f"{path} is being written by another recorder") from None
         except FileExistsError:
@@ -79,22 +84,22 @@ class RecordingFolder:
 
     def announce(self, name: str) -> None:
         """Register the directory so that this user's consoles can find it by the cluster's name."""
-        leave_note(name, self.path)
+        register_directory(name, self.path)
 
     def needs_chapter(self, at: float) -> bool:
         """Return whether a new file must start, because the hour has ended or the current file is full or missing."""
         file = self._file
-        if file is None or at // FILE_S != self._hour or not file.path.exists():
+        if file is None or at // FILE_DURATION_S != self._hour or not file.path.exists():
             return True
-        return file.size > max(self.limit_bytes / LEAST_FILES, _MIN_STATES_PER_FILE * file.state_bytes)
+        return file.size > max(self.limit_bytes / MIN_FILES, _MIN_STATES_PER_FILE * file.state_bytes)
 
     def free_space(self, at: float) -> int:
         """Delete expired files, and enough old files to fit one more. Return the number of bytes freed."""
         if not self.needs_chapter(at) or not self.path.exists():
             return 0
-        files = [entry for entry in files_in(self.path) if is_own(entry.path)]
+        files = [entry for entry in list_recordings(self.path) if is_recorder_file(entry.path)]
         sizes = [_file_size(entry.path) for entry in files]
-        budget_bytes, total = self.limit_bytes * (1 - 1 / LEAST_FILES), sum(sizes)
+        budget_bytes, total = self.limit_bytes * (1 - 1 / MIN_FILES), sum(sizes)
         for entry, size, age_s in zip(files[:-1], sizes, self._file_ages_s(files, at), strict=False):
             if total <= budget_bytes and age_s < self.keeping.seconds:
                 break
@@ -102,15 +107,15 @@ class RecordingFolder:
             total -= size
         return sum(sizes) - total
 
-    def _file_ages_s(self, files: list[Named], at: float) -> list[float]:
+    def _file_ages_s(self, files: list[TimestampedFile], at: float) -> list[float]:
         """Return the seconds since the end of each file's hour.
 
         A gap between files counts for at most a tenth of the retention time, because the clock may have jumped.
         """
         ages, skipped_s, next_at = [], 0.0, at
         for entry in reversed(files):
-            ends_at = (entry.at // FILE_S + 1) * FILE_S
-            skipped_s += max(0.0, next_at - ends_at - self.keeping.seconds / LEAST_FILES)
+            ends_at = (entry.at // FILE_DURATION_S + 1) * FILE_DURATION_S
+            skipped_s += max(0.0, next_at - ends_at - self.keeping.seconds / MIN_FILES)
             ages.append(at - ends_at - skipped_s)
             next_at = entry.at
         return ages[::-1]
@@ -122,9 +127,9 @@ class RecordingFolder:
             return
         self._close_file()
         lock = self._ensure_locked()
-        self._others_bytes = sum(_file_size(entry.path) for entry in files_in(self.path))
+        self._others_bytes = sum(_file_size(entry.path) for entry in list_recordings(self.path))
         name_at = max(int(at), self._name_at + 1)
-        path = self.path / name_for(name_at)
+        path = self.path / recording_file_name(name_at)
         try:
             file = RecordingFile(path, limit_bytes=self.limit_bytes, mode=_FILE_MODE)
         except ConfigError as error:
@@ -134,7 +139,7 @@ class RecordingFolder:
         except OSError:
             file.close()
             raise
-        self._file, self._name_at, self._hour = file, name_at, int(at // FILE_S)
+        self._file, self._name_at, self._hour = file, name_at, int(at // FILE_DURATION_S)
         with suppress(OSError):  # not every file system can sync a directory
             os.fsync(lock)
 
@@ -205,7 +210,7 @@ def _file_size(path: Path) -> int:
         return 0
 
 
-def _read_end_time(files: list[Named]) -> float | None:
+def _read_end_time(files: list[TimestampedFile]) -> float | None:
     """Return the end time of the newest readable recording, or None if there is none."""
     for entry in reversed(files):
         with suppress(ConfigError):

@@ -8,14 +8,14 @@ from dataclasses import MISSING, fields, replace
 from itertools import chain, repeat, starmap
 from typing import Any, Final, get_args, get_type_hints
 
-from ktui.adapters.groups.model import GroupDetail, GroupPart, Member, Pace
-from ktui.adapters.recordings.plain import Plain, codec, from_plain, to_plain
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, GroupThroughput, Member
+from ktui.adapters.recordings.plain import Plain, codec_for, from_plain, to_plain
 
 _MEMBER: Final = "member"
 _PACE: Final = "pace"
-_DEFAULTS: Final = {field.name: field.default for field in fields(GroupPart)}
-_HINTS: Final = get_type_hints(GroupPart)
-_CODECS: Final = {name: codec(hint) for name, hint in _HINTS.items()}
+_DEFAULTS: Final = {field.name: field.default for field in fields(GroupPartition)}
+_HINTS: Final = get_type_hints(GroupPartition)
+_CODECS: Final = {name: codec_for(hint) for name, hint in _HINTS.items()}
 _JSON_NATIVE_FIELDS: Final = {
     name: kinds | ({int} if float in kinds else set())
     for name, hint in _HINTS.items()
@@ -24,7 +24,7 @@ _JSON_NATIVE_FIELDS: Final = {
 """The fields that need no decoding, with the types that each may have."""
 
 
-def write_group(detail: GroupDetail) -> Plain:
+def encode_group(detail: GroupDetail) -> Plain:
     """Encode a group with its partitions in columns, omitting columns that hold only the default value."""
     encoded = {"group": to_plain(replace(detail, parts=None))}
     if detail.parts is None:
@@ -51,8 +51,8 @@ def _member_indexes(owners: list[Member | None], members: list[Member]) -> list[
     return [indexes.get(id(owner)) for owner in owners]
 
 
-def read_group(written: Plain) -> GroupDetail:
-    """Decode the output of `write_group`. Raises ProtocolError, TypeError or a similar error if it is malformed."""
+def decode_group(written: Plain) -> GroupDetail:
+    """Decode the output of `encode_group`. Raises ProtocolError, TypeError or a similar error if it is malformed."""
     detail = from_plain(written["group"], GroupDetail)
     if "parts" not in written:
         return detail
@@ -65,7 +65,7 @@ def read_group(written: Plain) -> GroupDetail:
         if name == _MEMBER:
             return [None if index is None else members[index] for index in columns[name]]
         if name == _PACE and _is_valid_pace_column(columns.get(name)):
-            return [pace and tuple.__new__(Pace, pace) for pace in columns[name]]
+            return [pace and tuple.__new__(GroupThroughput, pace) for pace in columns[name]]
         if name in columns or _DEFAULTS[name] is MISSING:
             is_valid = (
                 name in _JSON_NATIVE_FIELDS and set(map(type, columns[name])) <= _JSON_NATIVE_FIELDS[name]
@@ -74,14 +74,14 @@ def read_group(written: Plain) -> GroupDetail:
         return repeat(_DEFAULTS[name], count)
 
     rows = zip(*map(column, _DEFAULTS), strict=True)
-    return replace(detail, parts=tuple(starmap(GroupPart, rows)))
+    return replace(detail, parts=tuple(starmap(GroupPartition, rows)))
 
 
 def _is_valid_pace_column(column: Plain) -> bool:
-    """Return whether all values in a column are well-formed `Pace` tuples or None.
+    """Return whether all values in a column are well-formed `GroupThroughput` tuples or None.
 
     Nearly every partition has one, so they are validated in bulk.
     """
     paces = [pace for pace in column or () if pace is not None]
     sizes, value_types = set(map(len, paces)), set(map(type, chain.from_iterable(paces)))
-    return sizes == {len(Pace._fields)} and value_types <= {int, float}
+    return sizes == {len(GroupThroughput._fields)} and value_types <= {int, float}

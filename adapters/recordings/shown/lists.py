@@ -12,8 +12,8 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from ktui.adapters.common.errors import ProtocolError
-from ktui.adapters.common.garbage import WORTH_KEEPING, kept
-from ktui.adapters.recordings.payload import Blobs, blob_putter
+from ktui.adapters.common.garbage import CONSOLE_MIN_OBJECTS_TO_FREEZE, freeze_allocations
+from ktui.adapters.recordings.payload import Blobs, blob_appender
 from ktui.adapters.recordings.plain import Plain
 from ktui.aliases import method_aliases
 
@@ -44,7 +44,7 @@ class ListWriter(Generic[T]):
         New and changed items are appended to `blobs`.
         """
         pieces: Pieces = []
-        entries, by_key, append_blob = list[_EncodedItem](), dict[str, _EncodedItem](), blob_putter(blobs)
+        entries, by_key, append_blob = list[_EncodedItem](), dict[str, _EncodedItem](), blob_appender(blobs)
         for index, item in enumerate(items):
             key = self._key(item)
             old = self._by_key.get(key)
@@ -62,7 +62,7 @@ class ListWriter(Generic[T]):
 
     def encode_full(self, blobs: Blobs) -> Pieces:
         """Encode the latest list in full, for a reader that starts at this point."""
-        append_blob = blob_putter(blobs)
+        append_blob = blob_appender(blobs)
         return [append_blob(entry.blob) for entry in self._entries]
 
 
@@ -101,7 +101,7 @@ class ListReader(Generic[T]):
     def items(self) -> tuple[T, ...]:
         """Return the decodable items. The same tuple is returned until the next delta."""
         if self._items is None:
-            with kept(least=WORTH_KEEPING):
+            with freeze_allocations(least=CONSOLE_MIN_OBJECTS_TO_FREEZE):
                 self._slots = [
                     self._try_decode(slot) if isinstance(slot, bytes) else slot for slot in self._slots
                 ]

@@ -10,7 +10,7 @@ from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.groups.rounds import PARTITIONS_PER_S
 from ktui.aliases import method_aliases
 
-SAVED_S: Final = 20.0
+BURST_S: Final = 20.0
 """The number of seconds for which unused credit accumulates."""
 
 
@@ -31,7 +31,7 @@ class GroupPacer:
 
     def throttle(self, details: Mapping[str, GroupDetail], now: float) -> tuple[GroupDetail, ...]:
         """Return all groups, each in its current version if the rate limit allows, or else as it was last recorded."""
-        self._credit = min(SAVED_S * PARTITIONS_PER_S, self._credit + (now - self._at) * PARTITIONS_PER_S)
+        self._credit = min(BURST_S * PARTITIONS_PER_S, self._credit + (now - self._at) * PARTITIONS_PER_S)
         before, self._at = self._written, now
         # Sort by name for a stable order, because a reordered list makes a large delta.
         self._written = dict(sorted(details.items()))

@@ -11,17 +11,17 @@ from functools import partial
 from operator import attrgetter
 from typing import Any, Final
 
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.errors import ProtocolError
-from ktui.adapters.connectors.model import Connector, ConnectorsView
-from ktui.adapters.groups.model import GroupListed
-from ktui.adapters.groups.view import GroupsView
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
+from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
+from ktui.adapters.groups.model import GroupListing
+from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.problems.book import NOT_CHECKED, ProblemsSnapshot
 from ktui.adapters.problems.model import Problem
 from ktui.adapters.recordings.payload import Blobs
 from ktui.adapters.recordings.plain import from_plain, to_plain
-from ktui.adapters.recordings.shown.group_codec import read_group, write_group
+from ktui.adapters.recordings.shown.group_codec import decode_group, encode_group
 from ktui.adapters.recordings.shown.lists import ListReader, ListWriter
 from ktui.adapters.recordings.shown.pacing import GroupPacer
 from ktui.aliases import method_aliases
@@ -41,7 +41,7 @@ class _GroupsHeader:
     """The recorded fields of the groups snapshot, apart from its lists of groups."""
 
     is_listed: bool = False
-    faults: tuple[Fault, ...] = ()
+    faults: tuple[ReadFailure, ...] = ()
     stale_coordinators: tuple[int, ...] = ()
     offline: tuple[str, ...] = ()
 
@@ -63,20 +63,20 @@ class _ProblemsHeader:
 
 
 @method_aliases(take="encode_delta", whole="encode_full")
-class ShownWriter:
+class DerivedStateWriter:
     """An encoder that writes groups, connectors and problems as deltas from the previous cluster state."""
 
     def __init__(self) -> None:
-        self._previous = ClusterPicture()
+        self._previous = ClusterState()
         self._pacer = GroupPacer()
         self._headers: dict[str, object] = {}
         self._lists: Mapping[str, Mapping[str, ListWriter[Any]]] = {
-            GROUPS: {"listed": ListWriter(_NAME, to_plain), "details": ListWriter(_NAME, write_group)},
+            GROUPS: {"listed": ListWriter(_NAME, to_plain), "details": ListWriter(_NAME, encode_group)},
             CONNECTORS: {"all": ListWriter(_KEY, to_plain)},
             PROBLEMS: {"all": ListWriter(_KEY, to_plain)},
         }
 
-    def encode_delta(self, picture: ClusterPicture, blobs: Blobs, now: float) -> dict[str, Any]:
+    def encode_delta(self, picture: ClusterState, blobs: Blobs, now: float) -> dict[str, Any]:
         """Encode the changes to groups, connectors and problems since the last call. The result is empty if
         there are none.
         """
@@ -125,12 +125,12 @@ class ShownWriter:
 
 
 @method_aliases(take="apply_delta")
-class ShownState:
+class DerivedState:
     """The groups, connectors and problems of a replay. Each snapshot stays the same object until it changes."""
 
     def __init__(self) -> None:
-        self._listed = ListReader(partial(from_plain, hint=GroupListed))
-        self._details = ListReader(read_group)
+        self._listed = ListReader(partial(from_plain, hint=GroupListing))
+        self._details = ListReader(decode_group)
         self._connectors = ListReader(partial(from_plain, hint=Connector))
         self._problems = ListReader(partial(from_plain, hint=Problem))
         self._lists: Mapping[str, Mapping[str, ListReader[Any]]] = {
@@ -141,10 +141,10 @@ class ShownState:
         self._headers: dict[str, Any] = {}
         self._dirty: set[str] = set()
         """The snapshots that must be rebuilt."""
-        self._cached = ClusterPicture()
+        self._cached = ClusterState()
 
     def apply_delta(self, written: Any, blobs: Sequence[bytes]) -> None:
-        """Apply the output of a `ShownWriter`. Raises ProtocolError if it is malformed."""
+        """Apply the output of a `DerivedStateWriter`. Raises ProtocolError if it is malformed."""
         header_types = {GROUPS: _GroupsHeader, CONNECTORS: _ConnectorsHeader, PROBLEMS: _ProblemsHeader}
         try:
             for section in written.keys() & header_types.keys():
@@ -163,11 +163,11 @@ class ShownState:
         self._dirty.discard(section)
         return is_dirty
 
-    def groups(self) -> GroupsView:
+    def groups(self) -> GroupsSnapshot:
         """Return the groups snapshot, or `EMPTY_GROUPS` if no groups were recorded."""
         if self._pop_dirty(GROUPS):
             header, before, listed = self._headers[GROUPS], self._cached.groups, self._listed.items()
-            snapshot = GroupsView(
+            snapshot = GroupsSnapshot(
                 before.revision + 1,
                 header.is_listed,
                 listed,
@@ -180,22 +180,22 @@ class ShownState:
             self._cached = replace(self._cached, groups=snapshot)
         return self._cached.groups
 
-    def connectors(self) -> ConnectorsView:
-        """Return the connectors snapshot, or `NOT_ASKED` if no connectors were recorded."""
+    def connectors(self) -> ConnectorsSnapshot:
+        """Return the connectors snapshot, or `CONNECT_NOT_CONFIGURED` if no connectors were recorded."""
         if self._pop_dirty(CONNECTORS):
             header = self._headers[CONNECTORS]
             connectors = self._connectors.items() if header.are_told else None
             self._cached = replace(
-                self._cached, connectors=ConnectorsView(connectors, header.reason, header.since)
+                self._cached, connectors=ConnectorsSnapshot(connectors, header.reason, header.since)
             )
         return self._cached.connectors
 
-    def problems(self) -> ProblemsView | None:
+    def problems(self) -> ProblemsSnapshot | None:
         """Return the problems snapshot, or None if problems were not recorded."""
         if self._pop_dirty(PROBLEMS):
             gaps = (
                 *self._headers[PROBLEMS].not_known,
                 *(() if self._problems.is_complete else (UNREADABLE,)),
             )
-            self._cached = replace(self._cached, problems=ProblemsView(self._problems.items(), gaps))
-        return None if self._cached.problems is NOT_LOOKED else self._cached.problems
+            self._cached = replace(self._cached, problems=ProblemsSnapshot(self._problems.items(), gaps))
+        return None if self._cached.problems is NOT_CHECKED else self._cached.problems

@@ -17,9 +17,9 @@ from ktui.adapters.cluster.events import (
     VersionsInferred,
 )
 from ktui.adapters.common.errors import ProtocolError
-from ktui.adapters.recordings.documents import Batch, ShownMoment, Step, read_batch
+from ktui.adapters.recordings.documents import DerivedStep, EventsStep, Step, decode_events_step
 from ktui.adapters.recordings.frames import FrameHeader
-from ktui.adapters.recordings.payload import split
+from ktui.adapters.recordings.payload import unpack_payload
 from ktui.adapters.recordings.shown.views import CONNECTORS
 from ktui.adapters.recordings.stored_names import STORED_NAMES
 from ktui.aliases import method_aliases
@@ -61,7 +61,7 @@ class Skimmer:
         if not header.is_routine:
             yield from self._drain_frames()
         elif len(self._buffered_frames) > _ROUTINE_FRAMES_KEPT:
-            yield Batch(self._buffered_frames.popleft()[0], ())
+            yield EventsStep(self._buffered_frames.popleft()[0], ())
 
     def flush(self) -> Iterator[Step]:
         """Yield the buffered frames and repeated events at the end of the chapter."""
@@ -75,19 +75,19 @@ class Skimmer:
 
     def _filter_steps(self, payload: bytes) -> Iterator[Step]:
         """Yield the new events and connector changes in a payload, and an empty batch for every other step."""
-        document, blobs = split(payload)
+        document, blobs = unpack_payload(payload)
         try:
             for at, kind, encoded in document:
                 self._at = float(at)
                 if kind == "events" and not self._buffer_if_repeated(encoded, blobs):
                     yield from self._drain_repeats()
-                    yield read_batch(
+                    yield decode_events_step(
                         self._at, [event for event in encoded if event[0] not in _SKIPPED_NAMES], blobs
                     )
                 elif kind == "shown" and CONNECTORS in encoded:
-                    yield ShownMoment(self._at, {CONNECTORS: encoded[CONNECTORS]}, blobs)
+                    yield DerivedStep(self._at, {CONNECTORS: encoded[CONNECTORS]}, blobs)
                 else:
-                    yield Batch(self._at, ())  # advance the time so that delayed timeline events appear
+                    yield EventsStep(self._at, ())  # advance the time so that delayed timeline events appear
         except (TypeError, ValueError, LookupError, AttributeError) as error:
             raise ProtocolError(f"cannot read the recorded updates: {error}") from error
 
@@ -117,10 +117,10 @@ class Skimmer:
     def _drain_repeats(self) -> Iterator[Step]:
         """Yield the buffered repeated events as one batch in time order, and clear the buffer."""
         repeats, self._repeats = self._repeats, {}
-        batches = (read_batch(self._at, (event,), blobs) for event, blobs in repeats.values())
+        batches = (decode_events_step(self._at, (event,), blobs) for event, blobs in repeats.values())
         events = [event for batch in batches for event in batch.events]
         if events:
-            yield Batch(self._at, sorted(events, key=lambda event: event.stamp.seen_at))
+            yield EventsStep(self._at, sorted(events, key=lambda event: event.stamp.seen_at))
 
 
 def _subject_and_content(kind: str, fields: Any) -> tuple[_Subject | None, Any]:

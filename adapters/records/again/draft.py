@@ -9,22 +9,22 @@ from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.exact_json import last_of_each
-from ktui.adapters.records.again.differences import changed_fields, old_and_new, short
-from ktui.adapters.records.again.parts import Form, Part
+from ktui.adapters.common.exact_json import parse_json_last_wins
+from ktui.adapters.records.again.differences import changed_fields, format_value_change, shorten_value
+from ktui.adapters.records.again.parts import EditablePart, EditFormat
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.writing.lines import parse_header
 from ktui.adapters.records.writing.new_records import Header, NewRecord
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-Texts = Mapping[str, str]
+FieldTexts = Mapping[str, str]
 _MAX_HEADER_BYTES: Final = 1_000
 """The size of the largest header value that is shown. Stack traces are usually larger."""
 _OMITTED_SUFFIX: Final = " bytes, unchanged>"
 
 
-class Edited(NamedTuple):
+class EditResult(NamedTuple):
     """The result of editing a draft: the new record and its differences, or validation errors.
 
     `record` is None if any field is invalid.
@@ -39,12 +39,12 @@ class Edited(NamedTuple):
 
 @method_aliases(edited="apply_edits")
 @frozen
-class Draft:
+class ResendDraft:
     """An editable copy of a record that is about to be resent."""
 
     original: Record
-    key: Part
-    value: Part
+    key: EditablePart
+    value: EditablePart
     hidden: frozenset[Header] = frozenset()
     """The headers that contain a copy of masked data."""
 
@@ -64,7 +64,7 @@ class Draft:
             "value": self.value.text,
         }
 
-    def apply_edits(self, typed: Texts) -> Edited:
+    def apply_edits(self, typed: FieldTexts) -> EditResult:
         """Validate the typed fields and build the new record. Fields that are not given keep their original text."""
         texts, errors = {**self.texts, **typed}, {}
         topic, encoded = texts["topic"].strip(), {}
@@ -82,13 +82,13 @@ class Draft:
         if partition_text and not (partition_text.isdecimal() and len(partition_text) < 10):
             errors["partition"] = "must be a partition number (0 or greater)"
         if errors:
-            return Edited(topic, None, errors)
+            return EditResult(topic, None, errors)
         keeps_partition = (topic, encoded["key"]) == (self.original.topic, self.original.key)
         partition = (
             int(partition_text) if partition_text else self.original.partition if keeps_partition else None
         )
         record = NewRecord(encoded["value"], encoded["key"], headers, partition, number=0)
-        return Edited(topic, record, {}, tuple(self._describe_changes(topic, record, texts)))
+        return EditResult(topic, record, {}, tuple(self._describe_changes(topic, record, texts)))
 
     def _header_lines(self) -> Iterator[str]:
         """Yield one editable line per header.
@@ -130,13 +130,13 @@ class Draft:
         except ValueError:
             raise ConfigError(f"Header {name}: use two hex digits per byte.") from None
 
-    def _describe_changes(self, topic: str, new: NewRecord, texts: Texts) -> Iterator[str]:
+    def _describe_changes(self, topic: str, new: NewRecord, texts: FieldTexts) -> Iterator[str]:
         """Yield a description of each way in which the new record differs from the original."""
         old = self.original
         if topic != old.topic:
             yield f"topic: {old.topic} → {topic}"
         if new.key != old.key:
-            yield f"key: {old_and_new(self.key.text or 'none', texts['key'] or 'none')}"
+            yield f"key: {format_value_change(self.key.text or 'none', texts['key'] or 'none')}"
         if new.partition != old.partition:
             chosen = "chosen by key" if new.key is not None else "any"
             yield f"partition: {old.partition} → {chosen if new.partition is None else new.partition}"
@@ -147,9 +147,11 @@ class Draft:
 
     def _describe_value_changes(self, typed: str) -> list[str]:
         """Describe how the edited value differs from the original, field by field if it is JSON."""
-        if self.value.form in (Form.JSON, Form.SCHEMA):
+        if self.value.form in (EditFormat.JSON, EditFormat.SCHEMA):
             try:
-                fields = list(changed_fields(last_of_each(self.value.text), last_of_each(typed)))
+                fields = list(
+                    changed_fields(parse_json_last_wins(self.value.text), parse_json_last_wins(typed))
+                )
             except (ValueError, RecursionError):
                 fields = []
             return fields or ["the value's formatting changed"]
@@ -179,7 +181,7 @@ def _describe_header_changes(old: tuple[Header, ...], new: tuple[Header, ...]) -
     for name in dict.fromkeys(name for name, _ in (*old, *new)):
         before, after = ([value for other, value in headers if other == name] for headers in (old, new))
         if before != after:
-            text = short(_format_header(("", after[-1])).removeprefix("=")) if after else ""
+            text = shorten_value(_format_header(("", after[-1])).removeprefix("=")) if after else ""
             changes.append(
                 f'header {name} {"changed" if before else "added"}: "{text}"'
                 if after

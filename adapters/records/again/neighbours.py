@@ -11,21 +11,21 @@ from typing import Final, NamedTuple
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.records.filters.conditions import KeyIs
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.reading.record_buffer import Handover
+from ktui.adapters.records.reading.record_buffer import RecordQueue
 from ktui.adapters.records.reading.run import TailContext
-from ktui.adapters.records.reading.start import TailedCluster, handed_over, look_around
+from ktui.adapters.records.reading.start import TailedCluster, fetch_nearby_records, stream_tail
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import Isolation, TailSpec
 from ktui.adapters.records.tail_start import Offset
 from ktui.adapters.records.tail_view import StopReason
 from ktui.aliases import method_aliases
 
-LOOK_S: Final = 5.0
+SCAN_TIMEOUT_S: Final = 5.0
 _MAX_RETAINED: Final = 5
 
 
 @method_aliases(then="merge")
-class Newer(NamedTuple):
+class NewerRecords(NamedTuple):
     """The result of scanning a partition for later records with the same key as a given record."""
 
     found: int
@@ -35,18 +35,18 @@ class Newer(NamedTuple):
     end: int | None = None
     """The offset at which the next scan continues, or None if unknown."""
 
-    def merge(self, later: Newer) -> Newer:
+    def merge(self, later: NewerRecords) -> NewerRecords:
         """Combine this result with a later scan that started at `end`."""
         return later._replace(found=self.found + later.found, last=(*self.last, *later.last)[-_MAX_RETAINED:])
 
 
-async def whole(cluster: TailedCluster, record: Record) -> Record:
+async def fetch_full_record(cluster: TailedCluster, record: Record) -> Record:
     """Fetch a record again to get the whole of a value that was truncated for display.
 
     Raises AdapterError if the record no longer exists or cannot be read.
     """
-    context = TailContext(TailSpec(record.topic, isolation=Isolation.READ_UNCOMMITTED), Handover())
-    future = look_around(asyncio.get_running_loop(), cluster, context, record.place, (0, 0))
+    context = TailContext(TailSpec(record.topic, isolation=Isolation.READ_UNCOMMITTED), RecordQueue())
+    future = fetch_nearby_records(asyncio.get_running_loop(), cluster, context, record.place, (0, 0))
     found = await asyncio.wrap_future(future)
     if not found or not _is_same_record(record, found[0]):
         raise NoResponseError("Cannot load the full value because the record no longer exists.")
@@ -64,18 +64,18 @@ def _is_same_record(truncated: Record, fetched: Record) -> bool:
     )
 
 
-async def newer_of(cluster: TailedCluster, record: Record) -> Newer:
+async def find_newer_records(cluster: TailedCluster, record: Record) -> NewerRecords:
     """Scan the record's partition for later records with the same key, for a few seconds at a tail's default rate."""
     key_filter = Filter((KeyIs(record.key),), frozenset({record.partition}))
     spec = TailSpec(record.topic, Offset(record.offset + 1), key_filter, follows=False)
     last: deque[Record] = deque(maxlen=_MAX_RETAINED)
-    async with handed_over(cluster, spec) as (engine, records):
+    async with stream_tail(cluster, spec) as (engine, records):
         with suppress(TimeoutError):
-            async with asyncio.timeout(LOOK_S):
+            async with asyncio.timeout(SCAN_TIMEOUT_S):
                 async for batch in records:
                     last.extend(batch[-_MAX_RETAINED:])
     counts = engine.state.counts()
     has_missed = bool(counts.lost or counts.damaged or counts.held_back)
     is_all = engine.state.stopped is StopReason.END and not has_missed
     cursor = engine.state.cursors.get(record.partition)
-    return Newer(counts.matched, tuple(last), is_all, cursor.position if is_all and cursor else None)
+    return NewerRecords(counts.matched, tuple(last), is_all, cursor.position if is_all and cursor else None)

@@ -7,20 +7,20 @@ from dataclasses import field, replace
 from enum import Enum, auto
 from typing import Final
 
-from ktui.adapters.common.decoded_text import Reading
-from ktui.adapters.common.exact_json import last_of_each, parse_json
+from ktui.adapters.common.decoded_text import DecodedText
+from ktui.adapters.common.exact_json import parse_json, parse_json_last_wins
 from ktui.adapters.common.schema_ids import PREFIX, schema_id
-from ktui.adapters.records.decoding.json_text import is_json, laid_out, on_one_line
+from ktui.adapters.records.decoding.json_text import compact_json, indent_json, is_json
 from ktui.adapters.records.encoding.part_encoder import PartEncoder
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-LARGEST: Final = 64 << 10
+MAX_EDITABLE_BYTES: Final = 64 << 10
 """The size of the largest key or value that can be edited. Larger ones are sent unchanged."""
 _HEX_BYTES_PER_LINE: Final = 16
 
 
-class Form(Enum):
+class EditFormat(Enum):
     """The format in which a key or value is presented for editing."""
 
     TEXT = auto()
@@ -33,11 +33,11 @@ class Form(Enum):
 
 @method_aliases(bytes_of="serialize")
 @frozen
-class Part:
+class EditablePart:
     """A record's key or value: its original bytes, its editable text and how to encode edits."""
 
     data: bytes | None
-    form: Form
+    form: EditFormat
     text: str = ""
     """The editable text, which contains no terminal control characters."""
     note: str = ""
@@ -51,18 +51,18 @@ class Part:
 
         Raises ValueError if the text is invalid.
         """
-        if self.form is Form.FIXED or typed == self.text:
+        if self.form is EditFormat.FIXED or typed == self.text:
             return self.data
-        if self.form is Form.TEXT:
+        if self.form is EditFormat.TEXT:
             return typed.encode()
-        if self.form is Form.HEX:
+        if self.form is EditFormat.HEX:
             try:
                 return bytes.fromhex(typed)
             except ValueError:
                 raise ValueError("use two hex digits per byte") from None
-        content = _parse_content(typed, is_strict=self.form is Form.SCHEMA)
+        content = _parse_content(typed, is_strict=self.form is EditFormat.SCHEMA)
         # Compare the texts, because parsing would hide an edit to the first of two fields with the same name.
-        if on_one_line(typed, has_blanks=False) == on_one_line(self.text, has_blanks=False):
+        if compact_json(typed, has_blanks=False) == compact_json(self.text, has_blanks=False):
             return self.data
         return (
             self._serialize_json(typed)
@@ -76,32 +76,36 @@ class Part:
         body = original.strip()
         if "\n" in body:
             return typed.encode()
-        has_blanks = on_one_line(body, has_blanks=False) != body
-        return original.replace(body, on_one_line(typed, has_blanks=has_blanks)).encode()
+        has_blanks = compact_json(body, has_blanks=False) != body
+        return original.replace(body, compact_json(typed, has_blanks=has_blanks)).encode()
 
 
-def fixed(data: bytes | None, why: str) -> Part:
+def read_only_part(data: bytes | None, why: str) -> EditablePart:
     """Create a key or value that cannot be edited, with `why` as the reason."""
-    return Part(data, Form.FIXED, note=why)
+    return EditablePart(data, EditFormat.FIXED, note=why)
 
 
-def plain(data: bytes | None, *, has_lines: bool) -> Part:
+def schemaless_part(data: bytes | None, *, has_lines: bool) -> EditablePart:
     """Create an editable key or value without a schema, presented as JSON, text or hex.
 
     `has_lines` allows the text to span several lines.
     """
     text = (data or b"").decode("utf-8", "surrogateescape")
     if _is_unicode(text) and is_json(text) and _can_parse(text):
-        return Part(data, Form.JSON, _format_for_editing(text, has_lines=has_lines))
+        return EditablePart(data, EditFormat.JSON, _format_for_editing(text, has_lines=has_lines))
     if (text.replace("\n", "").replace("\t", "") if has_lines else text).isprintable():
-        return Part(data, Form.TEXT, text, "" if data is not None else "null unless you enter a value")
+        return EditablePart(
+            data, EditFormat.TEXT, text, "" if data is not None else "null unless you enter a value"
+        )
     assert data is not None
     step = _HEX_BYTES_PER_LINE if has_lines else len(data)
     lines = (data[start : start + step].hex(" ") for start in range(0, len(data), step))
-    return Part(data, Form.HEX, "\n".join(lines), "bytes in hex")
+    return EditablePart(data, EditFormat.HEX, "\n".join(lines), "bytes in hex")
 
 
-def by_schema(data: bytes, reading: Reading, encoder: PartEncoder, *, has_lines: bool) -> Part:
+def schema_encoded_part(
+    data: bytes, reading: DecodedText, encoder: PartEncoder, *, has_lines: bool
+) -> EditablePart:
     """Create an editable key or value from schema-decoded data. Raises ValueError if it cannot be encoded again."""
     reencoded = _encode_with_schema(encoder, _parse_content(reading.text))
     if not encoder.before and schema_id(data) is not None and data[PREFIX:] in (reencoded, b"\0" + reencoded):
@@ -109,8 +113,13 @@ def by_schema(data: bytes, reading: Reading, encoder: PartEncoder, *, has_lines:
         encoder, reencoded = replace(encoder, before=data[: len(data) - len(reencoded)]), data
     is_exact = reencoded == data or data.endswith(reading.text.encode("utf-8", "surrogatepass"))
     note = " ".join(filter(None, (f"encoded with {reading.schema}", reading.short_type)))
-    return Part(
-        data, Form.SCHEMA, _format_for_editing(reading.text, has_lines=has_lines), note, encoder, is_exact
+    return EditablePart(
+        data,
+        EditFormat.SCHEMA,
+        _format_for_editing(reading.text, has_lines=has_lines),
+        note,
+        encoder,
+        is_exact,
     )
 
 
@@ -123,7 +132,7 @@ def _encode_with_schema(encoder: PartEncoder, content: object) -> bytes:
 def _parse_content(text: str, *, is_strict: bool = False) -> object:
     """Parse JSON text, rejecting duplicate fields if `is_strict`. Raises ValueError with a user-facing message."""
     try:
-        return parse_json(text) if is_strict else last_of_each(text)
+        return parse_json(text) if is_strict else parse_json_last_wins(text)
     except json.JSONDecodeError as error:
         raise ValueError(f"invalid JSON at line {error.lineno}: {error.msg}") from None
     except RecursionError:
@@ -145,7 +154,7 @@ def _is_unicode(text: str) -> bool:
 
 def _format_for_editing(text: str, *, has_lines: bool) -> str:
     """Format JSON as indented or single-line text, with unprintable characters escaped."""
-    lines = laid_out(text) if has_lines else [on_one_line(text, has_blanks=True)]
+    lines = indent_json(text) if has_lines else [compact_json(text, has_blanks=True)]
     return "\n".join(map(_escape_unprintable, lines))
 
 

@@ -18,22 +18,22 @@ from fastavro.read import LOGICAL_READERS
 from fastavro.schema import SchemaParseException, UnknownType
 
 from ktui.adapters.common.decoded_text import SchemaReader
-from ktui.adapters.common.text_files import commented_json
-from ktui.adapters.records.decoding.avro_logical import READERS, Read, prepared
+from ktui.adapters.common.text_files import parse_commented_json
+from ktui.adapters.records.decoding.avro_logical import READERS, LogicalReader, prepare_schema
 from ktui.adapters.records.decoding.registry_client import Schema
 
-__all__ = ["FAILURES", "UnknownType", "parsed_schema", "reader_of", "written"]
+__all__ = ["FAILURES", "UnknownType", "create_reader", "parse_avro_schema", "serialize_avro"]
 
 FAILURES = (
     EOFError, ValueError, LookupError, TypeError, OverflowError, ArithmeticError, RecursionError, MemoryError,
     AttributeError, SchemaParseException,
 )  # fmt: skip
 """The exceptions that fastavro raises for an invalid schema, or for data that does not match its schema."""
-NAMED: Final = ("record", "error", "enum", "fixed")
+NAMED_TYPES: Final = ("record", "error", "enum", "fixed")
 """The Avro types that have a name."""
 
 
-def _as_fastavro_reader(read: Read) -> Callable[[Any, Any, Any], Any]:
+def _as_fastavro_reader(read: LogicalReader) -> Callable[[Any, Any, Any], Any]:
     """Adapt a logical type reader to the three-argument signature that fastavro calls."""
     return lambda data, schema, _: read(data, schema)
 
@@ -41,17 +41,19 @@ def _as_fastavro_reader(read: Read) -> Callable[[Any, Any, Any], Any]:
 LOGICAL_READERS.update({name: _as_fastavro_reader(read) for name, read in READERS.items()})
 
 
-def parsed_schema(schema: Schema) -> tuple[Any, dict[str, Any]]:
+def parse_avro_schema(schema: Schema) -> tuple[Any, dict[str, Any]]:
     """Parse a schema and return its fastavro form and its named types, keyed by full name.
 
     Raises one of `FAILURES` if the schema is invalid.
     """
     named: dict[str, Any] = {}
     _parse_references(schema, named)
-    return fastavro.parse_schema(prepared(commented_json(schema.text)), named_schemas=named), named
+    return fastavro.parse_schema(
+        prepare_schema(parse_commented_json(schema.text)), named_schemas=named
+    ), named
 
 
-def written(parsed: Any, content: object) -> bytes:
+def serialize_avro(parsed: Any, content: object) -> bytes:
     """Serialize `content`, which must be in fastavro's representation, to Avro binary.
 
     Raises one of `FAILURES` if it does not match the schema.
@@ -61,12 +63,12 @@ def written(parsed: Any, content: object) -> bytes:
     return target.getvalue()
 
 
-def reader_of(schema: Schema) -> SchemaReader:
+def create_reader(schema: Schema) -> SchemaReader:
     """Create a reader that decodes Avro payloads to JSON text.
 
     Raises one of `FAILURES` if the schema is invalid.
     """
-    parsed, named = parsed_schema(schema)
+    parsed, named = parse_avro_schema(schema)
     for node in (parsed, *named.values()):
         _check_arrays(node, named)
     is_bytes = is_plain_bytes(parsed)
@@ -78,7 +80,7 @@ def reader_of(schema: Schema) -> SchemaReader:
         except FAILURES:
             if not is_bytes:
                 raise
-        return read_whole(written("bytes", payload))
+        return read_whole(serialize_avro("bytes", payload))
 
     def read_whole(payload: bytes) -> str:
         """Decode a payload to JSON. Raises ValueError if bytes are left over."""
@@ -112,7 +114,7 @@ def is_plain_bytes(parsed: Any) -> bool:
 def type_name(parsed: Any, named: dict[str, Any]) -> str:
     """Return the full name of a named Avro type, or an empty string for any other type."""
     if isinstance(parsed, dict):
-        return str(parsed["name"]) if parsed["type"] in NAMED else ""
+        return str(parsed["name"]) if parsed["type"] in NAMED_TYPES else ""
     return parsed if isinstance(parsed, str) and parsed in named else ""
 
 
@@ -145,7 +147,7 @@ def _name_or_layout(node: Any) -> Any:
 
     The name is enough, because the fingerprint covers the named types separately.
     """
-    return node["name"] if isinstance(node, dict) and node["type"] in NAMED else _layout(node)
+    return node["name"] if isinstance(node, dict) and node["type"] in NAMED_TYPES else _layout(node)
 
 
 def _check_arrays(node: Any, named: dict[str, Any]) -> None:
@@ -181,9 +183,9 @@ def _parse_references(schema: Schema, named: dict[str, Any]) -> None:
     """Parse the referenced schemas recursively and add their named types to `named`."""
     for reference in schema.references:
         _parse_references(reference.schema, named)
-        content = commented_json(reference.schema.text)
+        content = parse_commented_json(reference.schema.text)
         if not (isinstance(content, dict) and _full_name(content) in named):
-            fastavro.parse_schema(prepared(content), named_schemas=named)
+            fastavro.parse_schema(prepare_schema(content), named_schemas=named)
 
 
 def _full_name(content: dict[str, Any]) -> str:

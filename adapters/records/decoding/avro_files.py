@@ -9,31 +9,33 @@ from pathlib import Path
 from typing import Any, Final
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.text_files import read_text, without_comments
-from ktui.adapters.records.decoding.avro import FAILURES, UnknownType, parsed_schema
-from ktui.adapters.records.decoding.registry_client import Reference, Schema
+from ktui.adapters.common.text_files import read_text, strip_comments
+from ktui.adapters.records.decoding.avro import FAILURES, UnknownType, parse_avro_schema
+from ktui.adapters.records.decoding.registry_client import ReferencedSchema, Schema
 
 _MAX_FILES: Final = 1_000
 """The maximum number of sibling files to search for a type."""
 
 
-def with_references(text: str, path: Path, within: tuple[Path, ...] = ()) -> Schema:
+def load_avro_schema(text: str, path: Path, within: tuple[Path, ...] = ()) -> Schema:
     """Build the Avro schema from the text of `path`, resolving unknown types from sibling files.
 
     `within` lists the files that refer to this file. Raises ConfigError if the schema is invalid or a type
     cannot be resolved.
     """
-    references: dict[str, Reference] = {}
+    references: dict[str, ReferencedSchema] = {}
     while True:
         schema = Schema("AVRO", text, tuple(references.values()))
         try:
-            parsed_schema(schema)
+            parse_avro_schema(schema)
         except UnknownType as error:
             name = error.name
             if not isinstance(name, str) or name in references:
                 raise ConfigError(f"{path}: {name} is not an Avro type") from None
             location = _line_suffix(text, name)
-            references[name] = Reference(name, _load_defining_schema(name, path, location, (*within, path)))
+            references[name] = ReferencedSchema(
+                name, _load_defining_schema(name, path, location, (*within, path))
+            )
         except FAILURES as error:
             raise ConfigError(f"{path}: invalid Avro schema: {str(error) or type(error).__name__}") from None
         else:
@@ -56,7 +58,7 @@ def _load_defining_schema(name: str, path: Path, location: str, within: tuple[Pa
     ((text, other),) = found.items()
     if other in within:
         raise ConfigError(f"{path}{location}: {path.name} and {other.name} refer to each other")
-    return with_references(text, other, within)
+    return load_avro_schema(text, other, within)
 
 
 def _candidate_files(path: Path, name: str) -> Iterator[tuple[Path, str]]:
@@ -70,7 +72,7 @@ def _candidate_files(path: Path, name: str) -> Iterator[tuple[Path, str]]:
     for other in named or sorted(path.parent.glob("*.[aA][vV][sS][cC]"))[:_MAX_FILES]:
         if other != path:
             try:
-                yield other, without_comments(read_text(other))
+                yield other, strip_comments(read_text(other))
             except ConfigError:
                 continue  # Nothing indicates that the schema refers to this unreadable file.
 

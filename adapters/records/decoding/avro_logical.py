@@ -20,18 +20,18 @@ from uuid import UUID
 from ktui.adapters.client.protocol.primitive_types import uvarint, uvarint_bytes
 
 Content = dict[str, Any]
-Read = Callable[[Any, Content], object]
+LogicalReader = Callable[[Any, Content], object]
 """A function that converts a value of the underlying type, given its schema, to a display value."""
-Write = Callable[[Any, Content], object]
+LogicalWriter = Callable[[Any, Content], object]
 """The inverse of a reader. It raises ValueError, TypeError or OverflowError for an invalid value."""
 
-OURS: Final = "ktui-"
-DEFAULT: Final = f"{OURS}default"
+PRIVATE_PREFIX: Final = "ktui-"
+DEFAULT_KEY: Final = f"{PRIVATE_PREFIX}default"
 """The schema key that defaults are moved to.
 
 fastavro rejects a schema whose default does not match its field, but registries accept it.
 """
-FLOAT: Final = f"{OURS}float"
+FLOAT_LOGICAL_TYPE: Final = f"{PRIVATE_PREFIX}float"
 """The logical type given to every `float`, so that it is shown with fewer digits than the double it is read as."""
 _REPLACED_KEYS: Final = ("default", "logicalType")
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
@@ -52,45 +52,49 @@ _UUID_BYTES: Final = 16
 class LogicalType(NamedTuple):
     """The reader, the writer and an example value of one Avro logical type."""
 
-    read: Read
-    write: Write
+    read: LogicalReader
+    write: LogicalWriter
     example: str
     """An example of valid input, for error messages."""
 
 
-def prepared(schema: Any) -> Any:
+def prepare_schema(schema: Any) -> Any:
     """Return a copy of a schema with supported logical types renamed to private names and the others removed."""
     if isinstance(schema, list):
-        return [prepared(part) for part in schema]
+        return [prepare_schema(part) for part in schema]
     if schema == "float":
-        return {"type": "float", "logicalType": FLOAT}
+        return {"type": "float", "logicalType": FLOAT_LOGICAL_TYPE}
     if not isinstance(schema, dict):
         return schema
     result = _move_default(schema)
     for key in ("items", "values"):
         if key in schema:
-            result[key] = prepared(schema[key])
+            result[key] = prepare_schema(schema[key])
     if isinstance(schema.get("fields"), list):
         result["fields"] = [_prepare_field(field) for field in schema["fields"]]
     kind, logical = schema.get("type"), schema.get("logicalType")
     if not isinstance(kind, str):
-        result["type"] = prepared(kind)
+        result["type"] = prepare_schema(kind)
     elif kind == "float":
-        result["logicalType"] = FLOAT
+        result["logicalType"] = FLOAT_LOGICAL_TYPE
     elif isinstance(logical, str) and _is_valid_logical_type(kind, logical, schema):
-        result["logicalType"] = OURS + logical
+        result["logicalType"] = PRIVATE_PREFIX + logical
     return result
 
 
 def _prepare_field(field: Any) -> Any:
     """Return a copy of a record field with its default moved to the private key and its type prepared."""
-    return {**_move_default(field), "type": prepared(field.get("type"))} if isinstance(field, dict) else field
+    return (
+        {**_move_default(field), "type": prepare_schema(field.get("type"))}
+        if isinstance(field, dict)
+        else field
+    )
 
 
 def _move_default(schema: Content) -> Content:
     """Return a copy of a schema node with its default under the private key and without its logical type."""
     result = {name: part for name, part in schema.items() if name not in _REPLACED_KEYS}
-    return result | ({DEFAULT: schema["default"]} if "default" in schema else {})
+    return result | ({DEFAULT_KEY: schema["default"]} if "default" in schema else {})
 
 
 def _is_valid_logical_type(kind: str, logical: str, schema: Content) -> bool:
@@ -315,11 +319,11 @@ Other types, including a UUID in a string, are shown as stored.
 
 def logical_type(node: Content) -> LogicalType | None:
     """Return the logical type of a prepared schema node, or None if it has none."""
-    return LOGICAL_TYPES.get((node["type"], str(node.get("logicalType")).removeprefix(OURS)))
+    return LOGICAL_TYPES.get((node["type"], str(node.get("logicalType")).removeprefix(PRIVATE_PREFIX)))
 
 
-READERS: Final[dict[str, Read]] = {
-    f"float-{FLOAT}": _shortest_float,
-    **{f"{kind}-{OURS}{logical}": codec.read for (kind, logical), codec in LOGICAL_TYPES.items()},
+READERS: Final[dict[str, LogicalReader]] = {
+    f"float-{FLOAT_LOGICAL_TYPE}": _shortest_float,
+    **{f"{kind}-{PRIVATE_PREFIX}{logical}": codec.read for (kind, logical), codec in LOGICAL_TYPES.items()},
 }
 """The logical type readers, keyed by the names that fastavro looks up."""

@@ -7,19 +7,19 @@ import json
 from collections.abc import Callable, Iterable, Iterator
 from typing import Final, NoReturn
 
-from ktui.adapters.common.decoded_text import NULL, Reading, RecordPart, SchemaReader, TextForm
+from ktui.adapters.common.decoded_text import NULL, DecodedText, RecordPart, SchemaReader, TextForm
 from ktui.adapters.common.masking import MASK, NO_MASKS, Masks
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.schema_ids import PREFIX, schema_id
-from ktui.adapters.records.decoding.own_records import OWN_TOPICS, read_own
-from ktui.adapters.records.decoding.plain import read_plain, start_of
-from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, IdFor, Schema
-from ktui.adapters.records.decoding.schemas import NoSchema, SchemaId, SchemaRegistry
-from ktui.adapters.records.decoding.written_by import Headers, WrittenSchema, found_by
+from ktui.adapters.records.decoding.own_records import DECODED_INTERNAL_TOPICS, read_internal_record
+from ktui.adapters.records.decoding.plain import decode_prefix, read_plain
+from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, Schema, SubjectSchemaId
+from ktui.adapters.records.decoding.schemas import SchemaId, SchemaRegistry, UnavailableSchema
+from ktui.adapters.records.decoding.written_by import Headers, WriterSchema, resolve_writer_schema
 from ktui.adapters.records.record import Record
 from ktui.aliases import method_aliases
 
-LARGEST: Final = 1 << 20
+MAX_DECODE_BYTES: Final = 1 << 20
 """The maximum size of a key or value that is decoded with a schema. Larger ones are shown as raw bytes."""
 _MODULES: Final = {
     "AVRO": (TextForm.AVRO, "ktui.adapters.records.decoding.avro"),
@@ -55,7 +55,7 @@ class Decoder:
 
     def read(
         self, data: bytes | None, topic: str, part: RecordPart, most: int | None = None, headers: Headers = ()
-    ) -> Reading:
+    ) -> DecodedText:
         """Decode and mask a key or value for display, copying or export.
 
         `most` limits how much of plain data is decoded. `headers` are the record's headers, which may identify
@@ -66,14 +66,14 @@ class Decoder:
         reference = self._find_schema(data, topic, part, headers)
         if not self.is_masked(topic, part, headers):
             return self._decode_unmasked(data, reference, most)
-        if len(data) > LARGEST:
+        if len(data) > MAX_DECODE_BYTES:
             note = "too large to mask individual fields"
-            return Reading(MASK, TextForm.TEXT, note, is_masked=True, shows_bytes=False)
+            return DecodedText(MASK, TextForm.TEXT, note, is_masked=True, shows_bytes=False)
         return self._masks.apply(self._decode_unmasked(data, reference), topic, part, headers)
 
-    def read_part(self, record: Record, part: RecordPart, most: int | None = None) -> Reading:
+    def read_part(self, record: Record, part: RecordPart, most: int | None = None) -> DecodedText:
         """Decode and mask the key or value of a record, including records of Kafka's internal topics."""
-        internal = read_own(record, part)
+        internal = read_internal_record(record, part)
         if internal is None:
             data = record.key if part is RecordPart.KEY else record.value
             return self.read(data, record.topic, part, most, record.headers)
@@ -84,9 +84,12 @@ class Decoder:
         data = record.key if part is RecordPart.KEY else record.value
         if data is None:
             return False
-        return self.has_schema(data, part, record.headers, record.topic) or read_own(record, part) is not None
+        return (
+            self.has_schema(data, part, record.headers, record.topic)
+            or read_internal_record(record, part) is not None
+        )
 
-    def writer_schema(self, record: Record, part: RecordPart) -> WrittenSchema | None:
+    def writer_schema(self, record: Record, part: RecordPart) -> WriterSchema | None:
         """Return the reference to the schema of the key or value, or None if it has none or no schemas are
         configured.
         """
@@ -98,7 +101,7 @@ class Decoder:
         reference = self.writer_schema(record, part)
         if reference is None or isinstance(reference.schema, SchemaFile):
             return None
-        return reference.schema.number if isinstance(reference.schema, IdFor) else reference.schema
+        return reference.schema.number if isinstance(reference.schema, SubjectSchemaId) else reference.schema
 
     def is_plain(self, topic: str, headers: Headers = ()) -> bool:
         """Return whether values of the topic are neither schema-decoded nor masked.
@@ -107,7 +110,7 @@ class Decoder:
         """
         if self._registry is not None and self._registry.may_have_schema(topic):
             return False
-        return topic not in OWN_TOPICS and not self.is_masked(topic, RecordPart.VALUE, headers)
+        return topic not in DECODED_INTERNAL_TOPICS and not self.is_masked(topic, RecordPart.VALUE, headers)
 
     def is_masked(self, topic: str, part: RecordPart, headers: Headers = ()) -> bool:
         """Return whether a mask applies, in which case the raw bytes must not be shown."""
@@ -137,20 +140,24 @@ class Decoder:
 
     def _find_schema(
         self, data: bytes, topic: str, part: RecordPart, headers: Headers
-    ) -> WrittenSchema | None:
+    ) -> WriterSchema | None:
         """Return the reference to the data's schema, or None if it has none or no schemas are configured."""
-        return None if self._registry is None else found_by(self._registry, data, topic, part, headers)
+        return (
+            None
+            if self._registry is None
+            else resolve_writer_schema(self._registry, data, topic, part, headers)
+        )
 
     def _decode_unmasked(
-        self, data: bytes, reference: WrittenSchema | None, most: int | None = None
-    ) -> Reading:
+        self, data: bytes, reference: WriterSchema | None, most: int | None = None
+    ) -> DecodedText:
         """Decode data without masking it, falling back to plain text with a note if the schema cannot be used."""
         if reference is None or self._registry is None:
             return _read_prefix(data, most)
         found = self._registry.get(reference.schema, self.on_change)
-        if isinstance(found, NoSchema):
+        if isinstance(found, UnavailableSchema):
             return _read_with_note(data, found.reason, most)
-        if len(data) > LARGEST:
+        if len(data) > MAX_DECODE_BYTES:
             return _read_with_note(data, f"too large to decode with schema {reference.schema}", most)
         reader = self._get_reader(found)
         if isinstance(reader, str):
@@ -159,7 +166,7 @@ class Decoder:
         errors = []
         for content in _candidate_payloads(data, reference, found.kind):
             try:
-                return Reading(
+                return DecodedText(
                     read(content),
                     form,
                     schema=f"schema {reference.schema}",
@@ -178,7 +185,7 @@ class Decoder:
         return reader
 
 
-def _candidate_payloads(data: bytes, reference: WrittenSchema, kind: str) -> Iterator[bytes]:
+def _candidate_payloads(data: bytes, reference: WriterSchema, kind: str) -> Iterator[bytes]:
     """Yield the payloads to try decoding.
 
     With a schema file, the data may or may not start with a schema ID, so both forms are candidates.
@@ -227,19 +234,19 @@ def _decode_errors(form: TextForm) -> tuple[type[BaseException], ...]:
     return (ValueError, RecursionError)
 
 
-def _read_prefix(data: bytes, limit: int | None) -> Reading:
+def _read_prefix(data: bytes, limit: int | None) -> DecodedText:
     """Decode data without a schema, truncated to `most` characters if a limit is given."""
     return (
         read_plain(data)
         if limit is None or len(data) <= limit
-        else Reading(start_of(data, limit), TextForm.TEXT)
+        else DecodedText(decode_prefix(data, limit), TextForm.TEXT)
     )
 
 
-def _read_with_note(data: bytes, note: str, most: int | None = None) -> Reading:
+def _read_with_note(data: bytes, note: str, most: int | None = None) -> DecodedText:
     """Decode data without a schema and attach a note that explains why."""
     plain = _read_prefix(data, most)
-    return Reading(plain.text, plain.form, note)
+    return DecodedText(plain.text, plain.form, note)
 
 
 def _summarize_error(error: BaseException) -> str:

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-LARGEST: Final = 256 << 10
+MAX_JSON_LENGTH: Final = 256 << 10
 """The maximum length of text that is formatted as JSON. Longer text would block the caller."""
 _MAX_INDENT_DEPTH: Final = 200
 _INDENT: Final = "  "
@@ -20,7 +20,7 @@ def is_json(text: str) -> bool:
 
     JSON scalars do not count, because they are already readable.
     """
-    if text.lstrip(" \t\r\n")[:1] not in _BRACKETS or len(text) > LARGEST:
+    if text.lstrip(" \t\r\n")[:1] not in _BRACKETS or len(text) > MAX_JSON_LENGTH:
         return False
     try:
         json.loads(text)
@@ -29,7 +29,7 @@ def is_json(text: str) -> bool:
     return True
 
 
-def laid_out(text: str) -> list[str]:
+def indent_json(text: str) -> list[str]:
     """Format valid JSON text as indented lines, preserving duplicate keys and the digits of numbers.
 
     >>> laid_out('{"a":[1,{}],"b":1.0}')
@@ -61,7 +61,7 @@ def laid_out(text: str) -> list[str]:
     return [*lines, current]
 
 
-def on_one_line(text: str, *, has_blanks: bool) -> str:
+def compact_json(text: str, *, has_blanks: bool) -> str:
     """Format JSON on one line, with a space after each comma and colon if `has_blanks` is set."""
     space = " " * has_blanks
     return "".join(token + space if token in (",", ":") else token for token in _TOKEN.findall(text))

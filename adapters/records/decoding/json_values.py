@@ -6,17 +6,17 @@ import json
 from collections.abc import Callable
 from functools import partial
 
-from ktui.adapters.common.decoded_text import Reading, RecordPart
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.decoding.schemas import NoSchema, SchemaRegistry
-from ktui.adapters.records.decoding.written_by import Headers, found_by
-from ktui.adapters.typed.json_fields import ABSENT, NotYet, json_of
+from ktui.adapters.records.decoding.schemas import SchemaRegistry, UnavailableSchema
+from ktui.adapters.records.decoding.written_by import Headers, resolve_writer_schema
+from ktui.adapters.typed.json_fields import ABSENT, EvaluationPendingError, try_parse_json
 
 
-class JsonValues:
+class ValueJsonDecoder:
     """A callable that decodes record values to JSON for conditions such as `.amount > 100`.
 
-    It raises `NotYet` while a schema is loading. A value that cannot be decoded counts as absent and is
+    It raises `EvaluationPendingError` while a schema is loading. A value that cannot be decoded counts as absent and is
     reported through `tell`.
     """
 
@@ -27,21 +27,21 @@ class JsonValues:
     def __call__(self, value: bytes | None, headers: Headers = ()) -> object:
         reading = self._decoder.decode(value, RecordPart.VALUE, headers)
         if reading is None:
-            return json_of(value)
+            return try_parse_json(value)
         if not reading.is_by_schema:
             self._report(
                 f"Some values could not be decoded, so field conditions do not match them: {reading.note}."
             )
             return ABSENT
-        return json_of(reading.text)
+        return try_parse_json(reading.text)
 
 
-class KeyTexts:
+class KeyTextDecoder:
     """A callable that decodes record keys to text for conditions such as `key=c42`.
 
     It returns a string without its quotes and any other value as JSON. It returns None if the key has no
     schema, in which case the raw bytes are compared. It also returns None if decoding fails, and reports that
-    through `tell`. It raises `NotYet` while a schema is loading.
+    through `tell`. It raises `EvaluationPendingError` while a schema is loading.
     """
 
     _PART = RecordPart.KEY
@@ -62,13 +62,13 @@ class KeyTexts:
         return key_text(reading)
 
 
-class ValueTexts(KeyTexts):
+class ValueTextDecoder(KeyTextDecoder):
     """A callable that decodes record values to their displayed text, for text searches."""
 
     _PART = RecordPart.VALUE
 
 
-def key_text(reading: Reading) -> str:
+def key_text(reading: DecodedText) -> str:
     """Return a decoded key as a user would type it: a string without its quotes, and anything else as JSON.
 
     >>> from ktui.adapters.common.decoded_text import TextForm
@@ -89,12 +89,14 @@ class _NonBlockingDecoder:
         self._topic = topic
         self._decoder = Decoder(registry)
 
-    def decode(self, data: bytes | None, part: RecordPart, headers: Headers) -> Reading | None:
-        """Decode a key or value, or return None if it has no schema. Raises `NotYet` while the schema is loading."""
-        reference = None if data is None else found_by(self._registry, data, self._topic, part, headers)
+    def decode(self, data: bytes | None, part: RecordPart, headers: Headers) -> DecodedText | None:
+        """Decode a key or value, or return None if it has no schema. Raises `EvaluationPendingError` while the schema is loading."""
+        reference = (
+            None if data is None else resolve_writer_schema(self._registry, data, self._topic, part, headers)
+        )
         if reference is None:
             return None
         found = self._registry.get(reference.schema, lambda: None)
-        if isinstance(found, NoSchema) and found.again_at is None:
-            raise NotYet(partial(self._registry.ready, (reference.schema,)))
+        if isinstance(found, UnavailableSchema) and found.again_at is None:
+            raise EvaluationPendingError(partial(self._registry.ready, (reference.schema,)))
         return self._decoder.read(data, self._topic, part, headers=headers)

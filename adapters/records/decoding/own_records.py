@@ -7,7 +7,7 @@ from base64 import b64encode, urlsafe_b64encode
 from typing import Any, Final
 from uuid import UUID
 
-from ktui.adapters.common.decoded_text import Reading, RecordPart, TextForm
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.records.decoding.internal_records import (
     CONSUMER_OFFSETS,
@@ -19,7 +19,7 @@ from ktui.adapters.records.decoding.internal_records import (
 )
 from ktui.adapters.records.record import Record
 
-OWN_TOPICS: Final = frozenset({CONSUMER_OFFSETS, TRANSACTION_STATE})
+DECODED_INTERNAL_TOPICS: Final = frozenset({CONSUMER_OFFSETS, TRANSACTION_STATE})
 _STATUS: Final = "transactionStatus"
 _STATUSES: Final = (
     "Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort", "Dead",
@@ -28,13 +28,13 @@ _STATUSES: Final = (
 """The transaction state names, indexed by their IDs in `TransactionState.java`."""
 
 
-def read_own(record: Record, part: RecordPart) -> Reading | None:
+def read_internal_record(record: Record, part: RecordPart) -> DecodedText | None:
     """Decode the key or value of an internal Kafka record to JSON.
 
     Returns None for other topics, and for records that are truncated, malformed or of an unknown type.
     """
     data = record.key if part is RecordPart.KEY else record.value
-    if record.topic not in OWN_TOPICS or record.key is None or data is None or record.cut:
+    if record.topic not in DECODED_INTERNAL_TOPICS or record.key is None or data is None or record.cut:
         return None
     try:
         key = read_key(record.topic, record.key)
@@ -48,7 +48,7 @@ def read_own(record: Record, part: RecordPart) -> Reading | None:
         )
     except ProtocolError:
         return None
-    return Reading(
+    return DecodedText(
         json.dumps(fields, ensure_ascii=False, default=_json_default, separators=(",", ":")),
         TextForm.KAFKA,
         schema=kind.name,

@@ -8,7 +8,7 @@ import struct
 from typing import Final
 from uuid import UUID
 
-from ktui.adapters.common.decoded_text import NULL, Reading, TextForm
+from ktui.adapters.common.decoded_text import NULL, DecodedText, TextForm
 from ktui.adapters.records.decoding.json_text import is_json
 
 _NUMBERS: Final = {TextForm.INT32: ">i", TextForm.INT64: ">q", TextForm.FLOAT32: ">f", TextForm.FLOAT64: ">d"}
@@ -16,19 +16,19 @@ _HEX_WIDTH: Final = 16
 _CONTROL_CHARACTERS: Final = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1a\x1c-\x1f]")
 
 
-def text_of(data: bytes) -> str:
+def decode_text(data: bytes) -> str:
     """Decode bytes as UTF-8, replacing invalid bytes with backslash escapes."""
     return data.decode("utf-8", "backslashreplace")
 
 
-def start_of(data: bytes, most: int) -> str:
+def decode_prefix(data: bytes, most: int) -> str:
     """Decode at most `most` characters from the start of the data, without splitting a character."""
     piece = data[: 4 * most]
     decoder = codecs.getincrementaldecoder("utf-8")("backslashreplace")
     return decoder.decode(piece, final=len(piece) == len(data))[:most]
 
 
-def read_plain(data: bytes | None) -> Reading:
+def read_plain(data: bytes | None) -> DecodedText:
     """Decode bytes in their most likely format.
 
     Valid UTF-8 is text or JSON, other data of 4 or 8 bytes is an integer, and the rest is text with escapes.
@@ -40,14 +40,14 @@ def read_plain(data: bytes | None) -> Reading:
     except UnicodeDecodeError:
         text = None
     if text is not None and (text.isprintable() or not _is_binary(text)):
-        return Reading(text, TextForm.JSON if is_json(text) else TextForm.TEXT)
+        return DecodedText(text, TextForm.JSON if is_json(text) else TextForm.TEXT)
     for form in (TextForm.INT32, TextForm.INT64):
         if len(data) == struct.calcsize(_NUMBERS[form]):
             return read_as(data, form)
-    return Reading(text_of(data), TextForm.TEXT)
+    return DecodedText(decode_text(data), TextForm.TEXT)
 
 
-def read_as(data: bytes, form: TextForm) -> Reading:
+def read_as(data: bytes, form: TextForm) -> DecodedText:
     """Decode bytes in the requested format. Raises ValueError if they are not valid in that format.
 
     Numbers are big-endian, as in Kafka's serializers.
@@ -56,16 +56,16 @@ def read_as(data: bytes, form: TextForm) -> Reading:
         layout = _NUMBERS[form]
         if len(data) != struct.calcsize(layout):
             raise ValueError(f"{form} requires {struct.calcsize(layout)} bytes, got {len(data)}")
-        return Reading(str(struct.unpack(layout, data)[0]), form)
+        return DecodedText(str(struct.unpack(layout, data)[0]), form)
     match form:
         case TextForm.TEXT:
-            return Reading(text_of(data), form)
+            return DecodedText(decode_text(data), form)
         case TextForm.HEX:
-            return Reading(data.hex(" "), form)
+            return DecodedText(data.hex(" "), form)
         case TextForm.UUID:
-            return Reading(str(UUID(bytes=data) if len(data) == 16 else UUID(text_of(data))), form)
-        case TextForm.JSON if is_json(text := text_of(data)):
-            return Reading(text, form)
+            return DecodedText(str(UUID(bytes=data) if len(data) == 16 else UUID(decode_text(data))), form)
+        case TextForm.JSON if is_json(text := decode_text(data)):
+            return DecodedText(text, form)
     raise ValueError(f"not valid {form}")
 
 

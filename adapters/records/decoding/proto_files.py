@@ -11,18 +11,18 @@ from typing import Any, Final
 from google.protobuf import descriptor_pb2, message
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.text_files import read_data, read_text
-from ktui.adapters.records.decoding.proto_text import descriptor_of
-from ktui.adapters.records.decoding.protobuf import FAILURES, WELL_KNOWN, file_of, message_in
-from ktui.adapters.records.decoding.registry_client import PROTOBUF, Reference, Schema
+from ktui.adapters.common.text_files import read_bytes, read_text
+from ktui.adapters.records.decoding.proto_text import parse_proto
+from ktui.adapters.records.decoding.protobuf import FAILURES, WELL_KNOWN, build_file_descriptor, find_message
+from ktui.adapters.records.decoding.registry_client import PROTOBUF, ReferencedSchema, Schema
 
 _MAX_FILE_BYTES: Final = 16 << 20
 _UNRESOLVED_NAME: Final = re.compile(r"resolve name '([^']+)'")
-Parts = tuple[str, tuple[Reference, ...]]
+SchemaParts = tuple[str, tuple[ReferencedSchema, ...]]
 """The text and the references of a schema."""
 
 
-def of_text(path: Path, name: str | None) -> Parts:
+def load_proto_file(path: Path, name: str | None) -> SchemaParts:
     """Load a `.proto` file and its imports. Raises ConfigError if it is invalid or lacks the message `name`."""
     text = read_text(path)
     missing: dict[str, None] = {}
@@ -39,13 +39,13 @@ def of_text(path: Path, name: str | None) -> Parts:
     return serialized, references
 
 
-def of_descriptors(path: Path, name: str | None) -> Parts:
+def load_descriptor_set(path: Path, name: str | None) -> SchemaParts:
     """Load the file that defines the message `name` from a descriptor set, with its imports.
 
     Falls back to the last file, because protoc writes imports first. Raises ConfigError if the set is unusable.
     """
     try:
-        files = descriptor_pb2.FileDescriptorSet.FromString(read_data(path, largest=_MAX_FILE_BYTES)).file
+        files = descriptor_pb2.FileDescriptorSet.FromString(read_bytes(path, largest=_MAX_FILE_BYTES)).file
     except message.DecodeError:
         files = ()
     if not files or not all(file.name for file in files):
@@ -56,7 +56,7 @@ def of_descriptors(path: Path, name: str | None) -> Parts:
         if file.name in needed:
             needed.update(file.dependency)
     references = tuple(
-        Reference(file.name, _descriptor_to_schema(file)) for file in files if file.name in needed
+        ReferencedSchema(file.name, _descriptor_to_schema(file)) for file in files if file.name in needed
     )
     text = _descriptor_to_schema(main).text
     problem = _validation_error(text, references, name)
@@ -67,10 +67,12 @@ def of_descriptors(path: Path, name: str | None) -> Parts:
     return text, references
 
 
-def _parse_with_imports(text: str, path: Path, known: dict[str, Schema], missing: dict[str, None]) -> Parts:
+def _parse_with_imports(
+    text: str, path: Path, known: dict[str, Schema], missing: dict[str, None]
+) -> SchemaParts:
     """Parse `.proto` text and load its imports recursively, adding those that are not found to `missing`."""
     try:
-        descriptor = descriptor_of(text)
+        descriptor = parse_proto(text)
     except ValueError as error:
         raise ConfigError(f"{path}: {error}") from None
     references = []
@@ -86,7 +88,7 @@ def _parse_with_imports(text: str, path: Path, known: dict[str, Schema], missing
                 continue
             known[name] = Schema(PROTOBUF, "")  # A placeholder, in case of circular imports.
             known[name] = Schema(PROTOBUF, *_parse_with_imports(read_text(found), found, known, missing))
-        references.append(Reference(name, known[name]))
+        references.append(ReferencedSchema(name, known[name]))
     return _descriptor_to_schema(descriptor).text, tuple(references)
 
 
@@ -95,11 +97,11 @@ def _descriptor_to_schema(file: Any) -> Schema:
     return Schema(PROTOBUF, base64.b64encode(file.SerializeToString()).decode())
 
 
-def _validation_error(text: str, references: tuple[Reference, ...], name: str | None) -> str | None:
+def _validation_error(text: str, references: tuple[ReferencedSchema, ...], name: str | None) -> str | None:
     """Return the reason why the schema cannot decode the message `name`, or None if it can."""
     try:
-        file, _ = file_of(Schema(PROTOBUF, text, references))
-        message_in(file, name)
+        file, _ = build_file_descriptor(Schema(PROTOBUF, text, references))
+        find_message(file, name)
     except FAILURES as error:
         return str(error) or type(error).__name__
     return None

@@ -16,9 +16,9 @@ from google.protobuf.message import DecodeError
 from proto_schema_parser import ast
 from proto_schema_parser.parser import Parser
 
-from ktui.adapters.common.text_files import without_comments
+from ktui.adapters.common.text_files import strip_comments
 
-MOST_TEXT: Final = 1 << 20
+MAX_PROTO_LENGTH: Final = 1 << 20
 _SCALARS: Final = {
     name.removeprefix("TYPE_").lower(): number
     for name, number in descriptor_pb2.FieldDescriptorProto.Type.items()
@@ -30,13 +30,13 @@ _FIELD_NUMBER_LIMIT: Final = 1 << 29
 _FEATURES: Final = "features."
 
 
-def descriptor_of(text: str) -> Any:
+def parse_proto(text: str) -> Any:
     """Parse `.proto` text into an unnamed FileDescriptorProto. Raises ValueError if the text is invalid."""
-    if len(text) > MOST_TEXT:
+    if len(text) > MAX_PROTO_LENGTH:
         raise ValueError("too long to parse")
     try:
         file = Parser(setup_lexer=_install_error_listener, setup_parser=_install_error_listener).parse(
-            without_comments(text)
+            strip_comments(text)
         )  # The parser accepts comments only in some positions.
     except RecursionError as error:
         raise ValueError("nested too deeply") from error
@@ -45,7 +45,7 @@ def descriptor_of(text: str) -> Any:
     return _build_file(file)
 
 
-def descriptor_in(serialized: str) -> Any:
+def deserialize_descriptor(serialized: str) -> Any:
     """Decode a base64-encoded FileDescriptorProto. Raises ValueError if it is invalid."""
     try:
         return descriptor_pb2.FileDescriptorProto.FromString(b64decode(serialized))

@@ -17,40 +17,40 @@ from google.protobuf import descriptor_pb2, descriptor_pool, json_format, messag
 
 from ktui.adapters.common.decoded_text import SchemaReader
 from ktui.adapters.common.schema_ids import type_reference
-from ktui.adapters.records.decoding.protobuf_json import JsonWriter
-from ktui.adapters.records.decoding.protobuf_known import KNOWN
+from ktui.adapters.records.decoding.protobuf_json import ProtobufJsonWriter
+from ktui.adapters.records.decoding.protobuf_known import BUILTIN_DESCRIPTORS
 from ktui.adapters.records.decoding.registry_client import Schema
 
 FAILURES = (
     message.DecodeError, json_format.Error, ValueError, TypeError, LookupError, RecursionError, MemoryError,
 )  # fmt: skip
 """The exceptions that protobuf raises for an invalid descriptor, or for data that does not match it."""
-WELL_KNOWN: Final = frozenset(KNOWN)
+WELL_KNOWN: Final = frozenset(BUILTIN_DESCRIPTORS)
 """The names of the files that any schema may import."""
 _MAX_PATH_LENGTH: Final = 32
 _FIRST_MESSAGE_PATH: Final = (0,)
 
 
-def file_of(schema: Schema) -> tuple[Any, Any]:
+def build_file_descriptor(schema: Schema) -> tuple[Any, Any]:
     """Load a schema into a new descriptor pool and return its file descriptor and the pool.
 
     Raises one of `FAILURES` if the schema is invalid.
     """
     pool = descriptor_pool.DescriptorPool()
-    for serialized in KNOWN.values():
+    for serialized in BUILTIN_DESCRIPTORS.values():
         pool.AddSerializedFile(serialized)
     return pool.FindFileByName(_add_to_pool(schema, "ktui-main.proto", pool, set(WELL_KNOWN))), pool
 
 
-def reader_of(schema: Schema) -> SchemaReader:
+def create_reader(schema: Schema) -> SchemaReader:
     """Create a reader that decodes Protobuf payloads to JSON text.
 
     Raises one of `FAILURES` if the schema is invalid.
     """
-    file, pool = file_of(schema)
-    writer = JsonWriter(pool)
+    file, pool = build_file_descriptor(schema)
+    writer = ProtobufJsonWriter(pool)
     messages = list(file.message_types_by_name.values())
-    default_path = _FIRST_MESSAGE_PATH if schema.message is None else message_in(file, schema.message)[0]
+    default_path = _FIRST_MESSAGE_PATH if schema.message is None else find_message(file, schema.message)[0]
 
     @cache
     def class_at(path: tuple[int, ...]) -> Any:
@@ -64,7 +64,7 @@ def reader_of(schema: Schema) -> SchemaReader:
     def find_path(name: str) -> tuple[int, ...]:
         """Return the index path of a message by name. Apicurio names nested messages without their parents."""
         nested = (path for path, found in _walk_messages(messages, ()) if found.name == name)
-        return min(nested, key=len, default=None) or message_in(file, name)[0]
+        return min(nested, key=len, default=None) or find_message(file, name)[0]
 
     def resolve_class(payload: bytes) -> tuple[Any, int]:
         """Return the message class for a payload, and the offset at which the message starts."""
@@ -81,7 +81,7 @@ def reader_of(schema: Schema) -> SchemaReader:
     return SchemaReader(read, lambda payload: str(resolve_class(payload)[0].DESCRIPTOR.full_name))
 
 
-def message_in(file: Any, name: str | None) -> tuple[tuple[int, ...], Any]:
+def find_message(file: Any, name: str | None) -> tuple[tuple[int, ...], Any]:
     """Return the index path and descriptor of the named message, or of the first message if `name` is None.
 
     The name may omit the package. Raises ValueError if there is no such message.

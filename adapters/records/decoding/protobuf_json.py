@@ -19,7 +19,7 @@ _CONVERSION_ERRORS: Final = (json_format.Error, ValueError, TypeError)
 
 
 @method_aliases(json_of="to_json")
-class JsonWriter:
+class ProtobufJsonWriter:
     """A converter from Protobuf messages to JSON values, using the types of one descriptor pool."""
 
     def __init__(self, pool: Any) -> None:

@@ -115,7 +115,7 @@ def _add_fields(message: Any, fields: str) -> None:
             field.oneof_index = 0
 
 
-KNOWN: Final[dict[str, bytes]] = {
+BUILTIN_DESCRIPTORS: Final[dict[str, bytes]] = {
     **{module.DESCRIPTOR.name: module.DESCRIPTOR.serialized_pb for module in _STANDARD_MODULES},
     **{f"{path}.proto": _build_file(path).SerializeToString() for path in (*_MESSAGES, *_ENUMS)},
 }

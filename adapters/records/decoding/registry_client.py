@@ -22,10 +22,10 @@ from typing import Any, Final, NamedTuple
 from uuid import UUID
 
 from ktui.adapters.authentication.security import TlsSettings
-from ktui.adapters.authentication.tls import web_context_of
+from ktui.adapters.authentication.tls import create_https_context
 from ktui.adapters.common.web_address import WebAddress, parse_web_addresses
-from ktui.adapters.routes.route import Route
-from ktui.adapters.routes.web_server import WebServer, reason_of
+from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.routes.web_server import JsonHttpClient, describe_http_error
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -43,7 +43,7 @@ _SLASH: Final = "%2F"
 _BYTE_ORDER_MARK: Final = "\ufeff"
 
 
-class IdFor(NamedTuple):
+class SubjectSchemaId(NamedTuple):
     """A schema ID qualified by its subject, because the same ID is a different schema in another registry context."""
 
     number: int
@@ -54,7 +54,7 @@ class IdFor(NamedTuple):
 
 
 @frozen
-class Reference:
+class ReferencedSchema:
     """A schema that another schema imports, and the name under which it is imported."""
 
     name: str
@@ -70,14 +70,14 @@ class Schema:
 
     kind: str
     text: str
-    references: tuple[Reference, ...] = ()
+    references: tuple[ReferencedSchema, ...] = ()
     message: str | None = None
     """The default Protobuf message, or None for the first message."""
     writing_rules: tuple[str, ...] = ()
     """The rules that producers must apply. Only set if the schema was fetched with `is_whole`."""
 
 
-class Failed(Exception):
+class RegistryError(Exception):
     """A registry request failed.
 
     The message is a short reason for the user, and `said` is the registry's own message, if any.
@@ -90,27 +90,27 @@ class Failed(Exception):
         """True if the registry did not respond at all, so other requests would fail too."""
 
 
-class Unanswered(Failed):
+class RegistryResponseLostError(RegistryError):
     """The request was sent but no readable response arrived, so its outcome is unknown."""
 
 
-class Declined(Failed):
+class RegistryRejectedError(RegistryError):
     """The registry responded with an error status."""
 
 
-class Forbidden(Declined):
+class RegistryForbiddenError(RegistryRejectedError):
     """The registry denied access to these credentials (HTTP 403)."""
 
 
-class Absent(Failed):
+class RegistryNotFoundError(RegistryError):
     """The registry does not have the requested schema, subject or version."""
 
 
-class NoSuchPath(Declined):
+class RegistryEndpointError(RegistryRejectedError):
     """The server does not know the endpoint: it is an older registry, or not a registry."""
 
 
-class Newest(NamedTuple):
+class LatestVersion(NamedTuple):
     """The latest version of a subject."""
 
     number: int
@@ -123,49 +123,50 @@ class Newest(NamedTuple):
 
 @method_aliases(ask="request", ask_object="request_object")
 class RegistryClient:
-    """A blocking Schema Registry client, meant to run in a thread. Failed requests raise `Failed`."""
+    """A blocking Schema Registry client, meant to run in a thread. Failed requests raise `RegistryError`."""
 
     def __init__(
-        self, url: str, timeout_s: float, via: Route | None = None, tls: TlsSettings | None = None
+        self, url: str, timeout_s: float, via: Tunnel | None = None, tls: TlsSettings | None = None
     ) -> None:
         """Create a client. Raises ConfigError if `url` is not an HTTP or HTTPS URL.
 
         The URL may contain a username and password. Several comma-separated URLs are servers of one registry.
         `tls` gives the CAs to trust in addition to the system's.
         """
-        context = web_context_of(tls)
+        context = create_https_context(tls)
         self._servers = [
-            WebServer(address, timeout_s, via, context, kind=_CONTENT_TYPE) for address in addresses_of(url)
+            JsonHttpClient(address, timeout_s, via, context, kind=_CONTENT_TYPE)
+            for address in parse_registry_urls(url)
         ]
         self.url = ",".join(server.url for server in self._servers)
         """The server URLs without credentials."""
 
-    def schema(self, wanted: SchemaId | IdFor, *, is_whole: bool = False) -> Schema:
+    def schema(self, wanted: SchemaId | SubjectSchemaId, *, is_whole: bool = False) -> Schema:
         """Fetch a schema and its references by ID or GUID.
 
         `is_whole` also fetches the references of a JSON Schema, which only encoding needs.
         """
         kind = "guids" if isinstance(wanted, UUID) else "ids"
         what, path = f"schema {wanted}", f"/schemas/{kind}/{wanted}"
-        if isinstance(wanted, IdFor):
+        if isinstance(wanted, SubjectSchemaId):
             # Confluent's registry searches all contexts for the subject and then tries the ID alone. Others do only
             # the former, and deny users who cannot read the subject. After any other error, the bare ID may be a
             # different schema.
-            with suppress(Absent, NoSuchPath, Forbidden):
+            with suppress(RegistryNotFoundError, RegistryEndpointError, RegistryForbiddenError):
                 query = (("subject", wanted.subject),)
                 return self._fetch_schema(what, path, [_MAX_REFERENCES], query, is_whole=is_whole)
         return self._fetch_schema(what, path, [_MAX_REFERENCES], is_whole=is_whole)
 
-    def newest(self, subject: str) -> Newest:
+    def newest(self, subject: str) -> LatestVersion:
         """Fetch the schema ID, GUID and producer rules of the latest version of a subject."""
         path = f"/subjects/{urllib.parse.quote(subject, safe='')}/versions/latest"
         response = self.request_object(f"subject {subject}", path)
         try:
             guid = response.get("guid")
             rules = tuple(_producer_rules(response.get("ruleSet") or {}))
-            return Newest(int(response["id"]), None if guid is None else UUID(guid), rules)
+            return LatestVersion(int(response["id"]), None if guid is None else UUID(guid), rules)
         except (LookupError, TypeError, ValueError, AttributeError):
-            raise Failed("the registry's response contains no schema ID") from None
+            raise RegistryError("the registry's response contains no schema ID") from None
 
     def _fetch_schema(
         self, what: str, path: str, remaining: list[int], query: Query = (), *, is_whole: bool = False
@@ -176,11 +177,11 @@ class RegistryClient:
         """
         remaining[0] -= 1
         if remaining[0] < 0:
-            raise Failed(f"the schema has more than {_MAX_REFERENCES} references")
+            raise RegistryError(f"the schema has more than {_MAX_REFERENCES} references")
         response = self.request_object(what, path, query)
         kind, text = response.get("schemaType") or "AVRO", _schema_text(response)
         if not isinstance(kind, str):
-            raise Failed("the registry's response contains no schema")
+            raise RegistryError("the registry's response contains no schema")
         if kind == JSON and not is_whole:
             return Schema(kind, text)  # Decoding JSON needs no schema, and its references may be gone.
         if kind == PROTOBUF:
@@ -191,7 +192,7 @@ class RegistryClient:
             path = f"/subjects/{subject}/versions/{int(reference.get('version', 0))}"
             what = "a referenced schema"
             referenced = self._fetch_schema(what, path, remaining, _INCLUDE_DELETED, is_whole=is_whole)
-            references.append(Reference(str(reference.get("name")), referenced))
+            references.append(ReferencedSchema(str(reference.get("name")), referenced))
         rules = tuple(_producer_rules(response.get("ruleSet") or {})) if is_whole else ()
         return Schema(kind, text, tuple(references), writing_rules=rules)
 
@@ -199,15 +200,15 @@ class RegistryClient:
         """Fetch a base64 Protobuf descriptor, or compile one from `text` if the registry returns none."""
         try:
             serialized = _schema_text(self.request_object(what, path, (*query, ("format", "serialized"))))
-        except Failed:
+        except RegistryError:
             serialized = text
         return serialized if is_base64(serialized) else _compile_descriptor(text)
 
     def request_object(self, what: str, path: str, query: Query = (), sent: object = None) -> dict[str, Any]:
-        """Send a request and return its JSON object. Raises `Failed` if the response is not an object."""
+        """Send a request and return its JSON object. Raises `RegistryError` if the response is not an object."""
         response = self.request(what, path, query, sent)
         if not isinstance(response, dict):
-            raise Failed("the registry's response is not a JSON object")
+            raise RegistryError("the registry's response is not a JSON object")
         return response
 
     def request(
@@ -226,13 +227,15 @@ class RegistryClient:
             with error:
                 raise _convert_http_error(what, error) from None
         except urllib.error.URLError as error:
-            raise Failed(
-                f"no response from the registry: {reason_of(error.reason)}", is_silent=True
+            raise RegistryError(
+                f"no response from the registry: {describe_http_error(error.reason)}", is_silent=True
             ) from None
         except (OSError, http.client.HTTPException) as error:
-            raise Unanswered(f"no response from the registry: {reason_of(error)}", is_silent=True) from None
+            raise RegistryResponseLostError(
+                f"no response from the registry: {describe_http_error(error)}", is_silent=True
+            ) from None
         except (ValueError, RecursionError):
-            raise Unanswered("the registry's response is not valid JSON") from None
+            raise RegistryResponseLostError("the registry's response is not valid JSON") from None
 
     def _send_with_failover(self, path: str, data: bytes | None, method: str | None) -> bytes:
         """Send a request to the first reachable server and return the response body.
@@ -264,7 +267,7 @@ def _producer_rules(rules: dict[str, Any]) -> Iterator[str]:
                 yield f"{rule.get('name')} ({rule.get('type')})"
 
 
-def _convert_http_error(what: str, error: urllib.error.HTTPError) -> Failed:
+def _convert_http_error(what: str, error: urllib.error.HTTPError) -> RegistryError:
     """Convert an HTTP error to the matching registry exception.
 
     A registry reports a missing resource with an error code such as 40403, and an unknown endpoint with 404 or
@@ -276,26 +279,26 @@ def _convert_http_error(what: str, error: urllib.error.HTTPError) -> Failed:
     except (ValueError, RecursionError, AttributeError):
         code, message = None, ""
     if error.code != _NOT_FOUND:
-        error_class = Forbidden if error.code == _FORBIDDEN else Declined
+        error_class = RegistryForbiddenError if error.code == _FORBIDDEN else RegistryRejectedError
         return error_class(f"the registry returned HTTP {error.code}", message)
     if isinstance(code, int) and code // 100 == _NOT_FOUND:
-        return Absent(f"{what} is not in the registry", message)
+        return RegistryNotFoundError(f"{what} is not in the registry", message)
     if "/guids/" in error.url:
-        return NoSuchPath(
+        return RegistryEndpointError(
             "the registry does not support schema GUIDs, or the path in its URL is wrong (HTTP 404)"
         )
     if _SLASH in error.url:
-        return NoSuchPath(
+        return RegistryEndpointError(
             "the registry returned HTTP 404 for a name that contains a slash; a proxy may be rewriting the path"
         )
-    return NoSuchPath("no Schema Registry at this path (HTTP 404); check the URL")
+    return RegistryEndpointError("no Schema Registry at this path (HTTP 404); check the URL")
 
 
 def _schema_text(response: dict[str, Any]) -> str:
-    """Return the schema text of a response without a byte order mark. Raises `Failed` if there is none."""
+    """Return the schema text of a response without a byte order mark. Raises `RegistryError` if there is none."""
     text = response.get("schema")
     if not isinstance(text, str):
-        raise Failed("the registry's response contains no schema")
+        raise RegistryError("the registry's response contains no schema")
     return text.removeprefix(_BYTE_ORDER_MARK)
 
 
@@ -313,20 +316,20 @@ def _compile_descriptor(text: str) -> str:
     This takes several tenths of a second, so it runs in the fetching thread.
     """
     try:
-        from ktui.adapters.records.decoding.proto_text import descriptor_of
+        from ktui.adapters.records.decoding.proto_text import parse_proto
     except ImportError:
         return text  # Without the extra, the schema is unusable. The decoder reports that.
     try:
-        return base64.b64encode(descriptor_of(text).SerializeToString()).decode()
+        return base64.b64encode(parse_proto(text).SerializeToString()).decode()
     except ValueError as error:
-        raise Failed(f"the schema is {error}") from None
+        raise RegistryError(f"the schema is {error}") from None
 
 
-def parsed(url: str) -> WebAddress:
+def parse_registry_url(url: str) -> WebAddress:
     """Return the first address in a list of registry URLs. Raises ConfigError if any URL is invalid."""
-    return addresses_of(url)[0]
+    return parse_registry_urls(url)[0]
 
 
-def addresses_of(url: str) -> tuple[WebAddress, ...]:
+def parse_registry_urls(url: str) -> tuple[WebAddress, ...]:
     """Parse comma-separated registry URLs. Raises ConfigError unless all are HTTP or HTTPS URLs."""
     return parse_web_addresses((url,), "--schema-registry: expected a URL such as http://registry:8081")

@@ -10,8 +10,8 @@ from urllib.parse import urljoin
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.schema_file import SchemaFile
-from ktui.adapters.common.text_files import quote_complaint, read_text, without_comments
-from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, Reference, Schema
+from ktui.adapters.common.text_files import read_text, strip_comments, typographic_quote_message
+from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, ReferencedSchema, Schema
 
 _AVRO_ONLY: Final = ("record", "enum", "fixed", "error")
 """The type names that exist in Avro but not in JSON Schema."""
@@ -34,18 +34,18 @@ def read_schema(file: SchemaFile) -> Schema:
         from ktui.adapters.records.decoding import proto_files
     except ImportError:
         raise ConfigError(f"{path}: reading this file requires kafka-ktui[registry]") from None
-    read = proto_files.of_text if suffix == _PROTO else proto_files.of_descriptors
+    read = proto_files.load_proto_file if suffix == _PROTO else proto_files.load_descriptor_set
     return Schema(PROTOBUF, *read(path, file.message), message=file.message)
 
 
 def _load_json_file(path: Path, *, is_avro: bool) -> Schema:
     """Load a JSON file as an Avro schema or a JSON Schema, depending on `is_avro` and its content."""
-    text = without_comments(read_text(path))  # Avro's own parser accepts comments.
-    content = json_in(text, path)
+    text = strip_comments(read_text(path))  # Avro's own parser accepts comments.
+    content = parse_schema_json(text, path)
     if is_avro or is_avro_only(content):
-        from ktui.adapters.records.decoding.avro_files import with_references
+        from ktui.adapters.records.decoding.avro_files import load_avro_schema
 
-        return with_references(text, path)
+        return load_avro_schema(text, path)
     return _load_json_schema(text, path, "", set())
 
 
@@ -57,13 +57,13 @@ def is_avro_only(content: object) -> bool:
 def _load_json_schema(text: str, path: Path, name: str, seen: set[str]) -> Schema:
     """Build a JSON Schema with the local files it refers to, each named relative to the root schema."""
     references = []
-    for reference in _find_refs(json_in(text, path)):
+    for reference in _find_refs(parse_schema_json(text, path)):
         target = reference.partition("#")[0]
         resolved_name, file = urljoin(name, target), path.parent / target
         if target and resolved_name not in seen and file.is_file():
             seen.add(resolved_name)
             references.append(
-                Reference(resolved_name, _load_json_schema(read_text(file), file, resolved_name, seen))
+                ReferencedSchema(resolved_name, _load_json_schema(read_text(file), file, resolved_name, seen))
             )
     return Schema(JSON, text, tuple(references))
 
@@ -78,12 +78,12 @@ def _find_refs(content: Any) -> Iterator[str]:
         yield from _find_refs(part)
 
 
-def json_in(text: str, path: Path) -> Any:
+def parse_schema_json(text: str, path: Path) -> Any:
     """Parse the JSON text of a schema file. Raises ConfigError with the path and line if it is invalid."""
     try:
         return json.loads(text)
     except json.JSONDecodeError as error:
-        quotes = quote_complaint(text.split("\n")[error.lineno - 1])
+        quotes = typographic_quote_message(text.split("\n")[error.lineno - 1])
         raise ConfigError(f"{path}: line {error.lineno}: invalid JSON: {quotes or error.msg}") from None
     except (ValueError, RecursionError) as error:
         raise ConfigError(f"{path}: invalid JSON: {error}") from None

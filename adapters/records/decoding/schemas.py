@@ -11,27 +11,36 @@ from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.schema_file import SchemaFile, file_of
+from ktui.adapters.common.schema_file import SchemaFile, find_schema_file
 from ktui.adapters.common.schema_ids import MAGIC, PREFIX, schema_id
 from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.records.decoding.registry_client import (
     PROTOBUF,
-    Absent,
-    Failed,
-    IdFor,
-    Reference,
+    ReferencedSchema,
     RegistryClient,
+    RegistryError,
+    RegistryNotFoundError,
     Schema,
     SchemaId,
-    parsed,
+    SubjectSchemaId,
+    parse_registry_url,
 )
-from ktui.adapters.routes.route import Route
+from ktui.adapters.routes.route import Tunnel
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 __all__ = [
-    "MAGIC", "PREFIX", "PROTOBUF", "NoSchema", "Reference", "Schema", "SchemaId", "SchemaRegistry", "checked_address",
-    "schema_id", "schemas_of",
+    "MAGIC",
+    "PREFIX",
+    "PROTOBUF",
+    "ReferencedSchema",
+    "Schema",
+    "SchemaId",
+    "SchemaRegistry",
+    "UnavailableSchema",
+    "create_schema_registry",
+    "schema_id",
+    "validate_registry_url",
 ]  # fmt: skip
 
 _MAX_CACHED: Final = 10_000
@@ -46,7 +55,7 @@ Records without a schema can start with bytes that look like a schema ID.
 
 
 @frozen
-class NoSchema:
+class UnavailableSchema:
     """A placeholder for a schema that is still loading or failed to load.
 
     `again_at` is the monotonic time of the next attempt, or None while the schema is loading.
@@ -56,13 +65,13 @@ class NoSchema:
     again_at: float | None = None
 
 
-def checked_address(url: str) -> str:
+def validate_registry_url(url: str) -> str:
     """Return `url` unchanged. Raises ConfigError if it is not an HTTP or HTTPS URL."""
-    parsed(url)
+    parse_registry_url(url)
     return url
 
 
-Wanted = SchemaId | IdFor | SchemaFile
+SchemaKey = SchemaId | SubjectSchemaId | SchemaFile
 
 
 @method_aliases(file_of="find_file", may_know="may_have_schema")
@@ -75,7 +84,7 @@ class SchemaRegistry:
     def __init__(
         self,
         url: str | None,
-        via: Route | None = None,
+        via: Tunnel | None = None,
         tls: TlsSettings | None = None,
         *,
         files: Sequence[SchemaFile] = (),
@@ -90,14 +99,14 @@ class SchemaRegistry:
         self._client = None if url is None else RegistryClient(url, timeout_s, via, tls)
         self._files = tuple(files)
         self._clock = clock
-        self._cache: dict[Wanted, Schema | NoSchema] = {}
-        self._waiting: dict[Wanted, set[Callable[[], object]]] = {}
+        self._cache: dict[SchemaKey, Schema | UnavailableSchema] = {}
+        self._waiting: dict[SchemaKey, set[Callable[[], object]]] = {}
         """The callbacks to call when each pending schema has loaded or failed."""
         self._found_subjects: set[str] = set()
         """The subjects for which a schema has been found."""
         self._miss_times: dict[str, list[float]] = {}
         """The times of recent failed lookups, for subjects with no schema found yet."""
-        self._outage: NoSchema | None = None
+        self._outage: UnavailableSchema | None = None
         """The result for every schema while the registry is not responding."""
 
     @property
@@ -111,9 +120,9 @@ class SchemaRegistry:
 
     def find_file(self, topic: str, part: RecordPart) -> SchemaFile | None:
         """Return the schema file configured for the topic's keys or values, or None."""
-        return file_of(self._files, topic, part)
+        return find_schema_file(self._files, topic, part)
 
-    def get(self, wanted: Wanted, on_change: Callable[[], object]) -> Schema | NoSchema:
+    def get(self, wanted: SchemaKey, on_change: Callable[[], object]) -> Schema | UnavailableSchema:
         """Return the cached schema or the reason it is unavailable, without waiting.
 
         A missing schema is loaded in the background, and `on_change` is called when that finishes.
@@ -131,9 +140,11 @@ class SchemaRegistry:
             self._waiting[wanted] = set()
             future.add_done_callback(lambda done: self._store_result(wanted, done.result()))
         self._waiting[wanted].add(on_change)
-        return NoSchema(f"loading schema {wanted}")
+        return UnavailableSchema(f"loading schema {wanted}")
 
-    def _throttle_lookup(self, wanted: SchemaId | IdFor, on_change: Callable[[], object]) -> NoSchema | None:
+    def _throttle_lookup(
+        self, wanted: SchemaId | SubjectSchemaId, on_change: Callable[[], object]
+    ) -> UnavailableSchema | None:
         """Return the reason to skip a registry request for now, or None if the request should be sent.
 
         Requests are skipped while the registry is unresponsive, and when too many IDs of a subject are pending
@@ -142,7 +153,7 @@ class SchemaRegistry:
         now = self._clock()
         if self._outage is not None and now < (self._outage.again_at or 0):
             return self._outage
-        if not isinstance(wanted, IdFor) or wanted.subject in self._found_subjects:
+        if not isinstance(wanted, SubjectSchemaId) or wanted.subject in self._found_subjects:
             return None
         missed = self._miss_times[wanted.subject] = [
             missed_at
@@ -151,54 +162,60 @@ class SchemaRegistry:
         ]
         if len(missed) >= _MAX_MISSES:
             reason = f"the first {_MAX_MISSES} schema IDs found in these records are not in the registry"
-            return NoSchema(reason, missed[0] + _RETRY_INTERVAL_S)
-        pending = [key for key in self._waiting if isinstance(key, IdFor) and key.subject == wanted.subject]
+            return UnavailableSchema(reason, missed[0] + _RETRY_INTERVAL_S)
+        pending = [
+            key for key in self._waiting if isinstance(key, SubjectSchemaId) and key.subject == wanted.subject
+        ]
         if wanted in pending or len(missed) + len(pending) < _MAX_MISSES:
             return None
         self._waiting[pending[0]].add(on_change)
-        return NoSchema(f"loading schema {wanted}")
+        return UnavailableSchema(f"loading schema {wanted}")
 
-    async def ready(self, wanted: Iterable[Wanted]) -> None:
+    async def ready(self, wanted: Iterable[SchemaKey]) -> None:
         """Wait until each of the schemas has loaded or failed to load."""
         for key in wanted:
             changed = asyncio.Event()
-            while isinstance(found := self.get(key, changed.set), NoSchema) and found.again_at is None:
+            while (
+                isinstance(found := self.get(key, changed.set), UnavailableSchema) and found.again_at is None
+            ):
                 await changed.wait()
                 changed.clear()
 
-    def _load(self, wanted: Wanted) -> Schema:
+    def _load(self, wanted: SchemaKey) -> Schema:
         """Load a schema from its file or from the registry, blocking until it is done."""
         if isinstance(wanted, SchemaFile):
             from ktui.adapters.records.decoding.schema_files import read_schema
 
             return read_schema(wanted)
         if self._client is None:
-            raise Failed("no Schema Registry is configured")
+            raise RegistryError("no Schema Registry is configured")
         return self._client.schema(wanted)
 
-    def _store_result(self, wanted: Wanted, outcome: Schema | Exception) -> None:
+    def _store_result(self, wanted: SchemaKey, outcome: Schema | Exception) -> None:
         """Cache a loaded schema or its failure, and call the waiting callbacks."""
         if len(self._cache) >= _MAX_CACHED:
             self._cache.clear()
         if isinstance(outcome, Exception):
             reason = (
-                str(outcome) if isinstance(outcome, Failed | ConfigError) else f"schema {wanted}: {outcome!r}"
+                str(outcome)
+                if isinstance(outcome, RegistryError | ConfigError)
+                else f"schema {wanted}: {outcome!r}"
             )
-            missing = self._cache[wanted] = NoSchema(reason, self._clock() + _RETRY_INTERVAL_S)
-            if isinstance(outcome, Failed) and outcome.is_silent:
+            missing = self._cache[wanted] = UnavailableSchema(reason, self._clock() + _RETRY_INTERVAL_S)
+            if isinstance(outcome, RegistryError) and outcome.is_silent:
                 self._outage = missing
-            if isinstance(outcome, Absent) and isinstance(wanted, IdFor):
+            if isinstance(outcome, RegistryNotFoundError) and isinstance(wanted, SubjectSchemaId):
                 self._miss_times.setdefault(wanted.subject, []).append(self._clock())
         else:
-            if isinstance(wanted, IdFor):
+            if isinstance(wanted, SubjectSchemaId):
                 self._found_subjects.add(wanted.subject)
             self._cache[wanted] = outcome
         for on_change in self._waiting.pop(wanted):
             on_change()
 
 
-def schemas_of(
-    url: str | None, via: Route | None, tls: TlsSettings | None, files: Sequence[SchemaFile]
+def create_schema_registry(
+    url: str | None, via: Tunnel | None, tls: TlsSettings | None, files: Sequence[SchemaFile]
 ) -> SchemaRegistry | None:
     """Create a schema cache, or return None if neither a registry URL nor schema files are configured."""
     return SchemaRegistry(url, via, tls, files=files) if url or files else None

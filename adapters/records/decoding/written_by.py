@@ -13,8 +13,8 @@ from uuid import UUID
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, schema_id
-from ktui.adapters.records.decoding.registry_client import IdFor
-from ktui.adapters.records.decoding.schemas import SchemaRegistry, Wanted
+from ktui.adapters.records.decoding.registry_client import SubjectSchemaId
+from ktui.adapters.records.decoding.schemas import SchemaKey, SchemaRegistry
 
 Headers = Sequence[tuple[str, bytes | None]]
 
@@ -23,37 +23,37 @@ _GUID_BYTES: Final = 17
 _FIRST_MESSAGE: Final = b"\0"
 
 
-class WrittenSchema(NamedTuple):
+class WriterSchema(NamedTuple):
     """A reference to the schema that data was written with, and the offset at which the payload starts."""
 
-    schema: Wanted
+    schema: SchemaKey
     start: int
     message_path: bytes = b""
     """The Protobuf message indexes from the header. If empty, the payload starts with them."""
 
 
-def found_by(
+def resolve_writer_schema(
     registry: SchemaRegistry, data: bytes, topic: str, part: RecordPart, headers: Headers = ()
-) -> WrittenSchema | None:
+) -> WriterSchema | None:
     """Return the schema reference for a key or value, or None if it has no schema.
 
     A schema file configured for the topic takes precedence over headers and ID prefixes.
     """
     file = registry.find_file(topic, part)
     if file is not None:
-        return WrittenSchema(file, 0, _FIRST_MESSAGE)
-    reference = written_by(data, part, headers) if registry.knows_ids else None
+        return WriterSchema(file, 0, _FIRST_MESSAGE)
+    reference = detect_writer_schema(data, part, headers) if registry.knows_ids else None
     if reference is None or not isinstance(reference.schema, int):
         return reference
-    return reference._replace(schema=IdFor(reference.schema, f"{topic}-{part}"))
+    return reference._replace(schema=SubjectSchemaId(reference.schema, f"{topic}-{part}"))
 
 
-def written_by(data: bytes, part: RecordPart, headers: Headers = ()) -> WrittenSchema | None:
+def detect_writer_schema(data: bytes, part: RecordPart, headers: Headers = ()) -> WriterSchema | None:
     """Return the schema reference from the headers or else from the ID prefix, or None if there is none."""
     if headers and (found := _parse_id_header(ID_HEADERS[part], headers)) is not None:
         return found
     number = schema_id(data)
-    return None if number is None else WrittenSchema(number, PREFIX)
+    return None if number is None else WriterSchema(number, PREFIX)
 
 
 def guid_header(guid: UUID, message_path: bytes) -> bytes:
@@ -61,7 +61,7 @@ def guid_header(guid: UUID, message_path: bytes) -> bytes:
     return bytes([_GUID_MAGIC]) + guid.bytes + message_path
 
 
-def _parse_id_header(header_name: str, headers: Headers) -> WrittenSchema | None:
+def _parse_id_header(header_name: str, headers: Headers) -> WriterSchema | None:
     """Parse the schema reference in the named header, or return None if it is missing or invalid.
 
     The last header with that name wins, as in Confluent's deserializers.
@@ -70,6 +70,6 @@ def _parse_id_header(header_name: str, headers: Headers) -> WrittenSchema | None
     if header is None:
         return None
     if header[:1] == bytes([_GUID_MAGIC]) and len(header) >= _GUID_BYTES:
-        return WrittenSchema(UUID(bytes=header[1:_GUID_BYTES]), 0, header[_GUID_BYTES:] or _FIRST_MESSAGE)
+        return WriterSchema(UUID(bytes=header[1:_GUID_BYTES]), 0, header[_GUID_BYTES:] or _FIRST_MESSAGE)
     number = schema_id(header)
-    return None if number is None else WrittenSchema(number, 0, header[PREFIX:] or _FIRST_MESSAGE)
+    return None if number is None else WriterSchema(number, 0, header[PREFIX:] or _FIRST_MESSAGE)

@@ -10,37 +10,42 @@ from collections.abc import Callable
 from types import NoneType
 from typing import Any, Final
 
-from ktui.adapters.common.exact_json import WrittenNumber
+from ktui.adapters.common.exact_json import ExactFloat
 from ktui.adapters.records.decoding.avro import (
-    NAMED,
+    NAMED_TYPES,
+    create_reader,
     is_plain_bytes,
-    parsed_schema,
-    reader_of,
+    parse_avro_schema,
+    serialize_avro,
     type_name,
-    written,
 )
-from ktui.adapters.records.decoding.avro_logical import DEFAULT, FLOAT, OURS, logical_type
+from ktui.adapters.records.decoding.avro_logical import (
+    DEFAULT_KEY,
+    FLOAT_LOGICAL_TYPE,
+    PRIVATE_PREFIX,
+    logical_type,
+)
 from ktui.adapters.records.decoding.registry_client import Schema
-from ktui.adapters.records.encoding.encoder import Encode, Encoder, bytes_in
-from ktui.adapters.records.encoding.misfit import Misfit, expected, inner
+from ktui.adapters.records.encoding.encoder import Encode, Encoder, bytes_from_json
+from ktui.adapters.records.encoding.misfit import SchemaMismatchError, field_path, type_mismatch
 
 _BITS: Final = {"int": 31, "long": 63}
 _MAX_FLOAT: Final = 3.4028235677973366e38
 _NON_FINITE: Final = ("NaN", "Infinity", "-Infinity")
 _RECORDS: Final = ("record", "error")
 _PREFERRED_BRANCHES: Final[dict[type, tuple[str, ...]]] = {
-    NoneType: ("null",), str: ("string", "enum"), int: ("int", "long"), WrittenNumber: ("double",),
+    NoneType: ("null",), str: ("string", "enum"), int: ("int", "long"), ExactFloat: ("double",),
     list: ("array",), dict: ("record", "map"),
 }  # fmt: skip
 """The union branches to try first for each type of JSON value."""
 
 
-def encoder_of(schema: Schema) -> Encoder:
+def create_encoder(schema: Schema) -> Encoder:
     """Create an Avro encoder. `schema.message` selects one branch of a top-level union.
 
     Raises one of `decoding.avro.FAILURES` if the schema is invalid.
     """
-    parsed, named = parsed_schema(schema)
+    parsed, named = parse_avro_schema(schema)
     branches = parsed if isinstance(parsed, list) else [parsed]
     types = tuple(filter(None, (type_name(branch, named) for branch in branches)))
     is_raw = is_plain_bytes(parsed) and not (isinstance(parsed, dict) and "logicalType" in parsed)
@@ -50,21 +55,21 @@ def encoder_of(schema: Schema) -> Encoder:
             if is_raw:
                 return converter.convert_raw_bytes(content)
             if schema.message is None or not isinstance(parsed, list):
-                return written(parsed, converter.convert(parsed, content, ""))
+                return serialize_avro(parsed, converter.convert(parsed, content, ""))
             branch = next(candidate for candidate in parsed if type_name(candidate, named) == schema.message)
-            return written(parsed, (schema.message, converter.convert(branch, content, "")))
+            return serialize_avro(parsed, (schema.message, converter.convert(branch, content, "")))
 
         return encode
 
     return Encoder(
         make_encode(_AvroConverter(named)),
-        reader=reader_of(schema),
+        reader=create_reader(schema),
         encode_read=make_encode(_AvroConverter(named, is_strict=True)),
         types=types,
     )
 
 
-class _AmbiguousUnionError(Misfit):
+class _AmbiguousUnionError(SchemaMismatchError):
     """A value matches more than one branch of a union."""
 
 
@@ -82,7 +87,7 @@ class _AvroConverter:
         self._is_strict = is_strict
 
     def convert(self, schema: Any, content: object, path: str) -> object:
-        """Convert a JSON value according to `schema`. Raises `Misfit` if it does not match."""
+        """Convert a JSON value according to `schema`. Raises `SchemaMismatchError` if it does not match."""
         if isinstance(schema, list):
             return self._convert_union(schema, content, path)
         node = schema if isinstance(schema, dict) else self._named.get(schema, {"type": schema})
@@ -98,14 +103,14 @@ class _AvroConverter:
                 if "precision" in node
                 else ""
             )
-            raise expected(
+            raise type_mismatch(
                 f"{_describe_type(node)}{limits} such as {logical.example}", path, content
             ) from None
 
     def _convert_union(self, branches: list[Any], content: object, path: str) -> object:
         """Choose the union branch that matches a value, and return the branch name and the converted value.
 
-        Raises `Misfit` if no branch matches or the choice is ambiguous.
+        Raises `SchemaMismatchError` if no branch matches or the choice is ambiguous.
         """
         if isinstance(content, dict) and len(content) == 1:
             ((name, wrapped),) = content.items()
@@ -113,10 +118,10 @@ class _AvroConverter:
                 if _branch_name(branch) == name:
                     try:
                         return name, self.convert(branch, wrapped, path)
-                    except Misfit:
+                    except SchemaMismatchError:
                         break  # It may be a record with a field of this name.
         preferred = _PREFERRED_BRANCHES.get(type(content), ())
-        errors: list[Misfit] = []
+        errors: list[SchemaMismatchError] = []
         matches: list[tuple[str, object]] = []
         for branch in sorted(branches, key=lambda branch: self._plain_type(branch) not in preferred):
             if matches and not self._is_strict and self._plain_type(branch) not in _RECORDS:
@@ -125,7 +130,7 @@ class _AvroConverter:
                 matches.append((_branch_name(branch), self.convert(branch, content, path)))
             except _AmbiguousUnionError:
                 raise
-            except Misfit as error:
+            except SchemaMismatchError as error:
                 if self._plain_type(branch) in preferred:
                     errors.append(error)
                 continue
@@ -142,7 +147,7 @@ class _AvroConverter:
             return matches[0]
         if len(errors) == 1:  # This error is more specific: it may name a record field.
             raise errors[0]
-        raise expected(" or ".join(map(_describe_type, branches)), path, content)
+        raise type_mismatch(" or ".join(map(_describe_type, branches)), path, content)
 
     def _plain_type(self, schema: Any) -> str | None:
         """Return the Avro type name of a schema, or None if it has a logical type such as a date."""
@@ -151,19 +156,19 @@ class _AvroConverter:
 
     def _convert_null(self, node: Any, content: object, path: str) -> object:
         if content is not None:
-            raise expected("null", path, content)
+            raise type_mismatch("null", path, content)
         return content
 
     def _convert_boolean(self, node: Any, content: object, path: str) -> object:
         if not isinstance(content, bool):
-            raise expected("boolean", path, content)
+            raise type_mismatch("boolean", path, content)
         return content
 
     def _convert_integer(self, node: Any, content: object, path: str) -> object:
-        """Return the value if it is an integer in the range of the Avro type, or raise `Misfit`."""
+        """Return the value if it is an integer in the range of the Avro type, or raise `SchemaMismatchError`."""
         bits = _BITS[node["type"]]
         if type(content) is not int or not -(1 << bits) <= content < 1 << bits:
-            raise expected(_describe_type(node), path, content)
+            raise type_mismatch(_describe_type(node), path, content)
         return content
 
     def _convert_float(self, node: Any, content: object, path: str) -> object:
@@ -171,17 +176,17 @@ class _AvroConverter:
         if content in _NON_FINITE:
             return float(str(content))
         if isinstance(content, bool) or not isinstance(content, int | float):
-            raise expected(_describe_type(node), path, content)
+            raise type_mismatch(_describe_type(node), path, content)
         if node["type"] == "float" and _MAX_FLOAT < abs(content) < float("inf"):
-            raise expected(_describe_type(node), path, content)
+            raise type_mismatch(_describe_type(node), path, content)
         try:
             return float(content)
         except OverflowError:
-            raise expected(_describe_type(node), path, content) from None
+            raise type_mismatch(_describe_type(node), path, content) from None
 
     def _convert_string(self, node: Any, content: object, path: str) -> object:
         if not isinstance(content, str):
-            raise expected("string", path, content)
+            raise type_mismatch("string", path, content)
         return content
 
     def convert_raw_bytes(self, content: object) -> bytes:
@@ -195,52 +200,57 @@ class _AvroConverter:
         data = (
             content
             if isinstance(content, bytes)
-            else bytes_in(content, "latin-1" if self._is_default else "utf-8")
+            else bytes_from_json(content, "latin-1" if self._is_default else "utf-8")
         )
         if data is None:
-            raise expected(f'{_describe_type(node)} as text or {{"base64": "…"}}', path, content)
+            raise type_mismatch(f'{_describe_type(node)} as text or {{"base64": "…"}}', path, content)
         if len(data) != node.get("size", len(data)):
-            raise Misfit(path, f"expected {_describe_type(node)} of {node['size']} bytes, got {len(data)}")
+            raise SchemaMismatchError(
+                path, f"expected {_describe_type(node)} of {node['size']} bytes, got {len(data)}"
+            )
         return data
 
     def _convert_enum(self, node: Any, content: object, path: str) -> object:
-        """Return the value if it is a symbol of the enum, or raise `Misfit`."""
+        """Return the value if it is a symbol of the enum, or raise `SchemaMismatchError`."""
         if content not in node["symbols"]:
-            raise expected(f"one of {', '.join(node['symbols'])}", path, content)
+            raise type_mismatch(f"one of {', '.join(node['symbols'])}", path, content)
         return content
 
     def _convert_array(self, node: Any, content: object, path: str) -> object:
         if not isinstance(content, list):
-            raise expected("array", path, content)
+            raise type_mismatch("array", path, content)
         return [self.convert(node["items"], item, f"{path}[{index}]") for index, item in enumerate(content)]
 
     def _convert_map(self, node: Any, content: object, path: str) -> object:
         if not isinstance(content, dict):
-            raise expected("map", path, content)
-        return {name: self.convert(node["values"], item, inner(path, name)) for name, item in content.items()}
+            raise type_mismatch("map", path, content)
+        return {
+            name: self.convert(node["values"], item, field_path(path, name)) for name, item in content.items()
+        }
 
     def _convert_record(self, node: Any, content: object, path: str) -> object:
         """Convert a JSON object to an Avro record, rejecting unknown fields and filling in defaults."""
         if not isinstance(content, dict):
-            raise expected(_describe_type(node), path, content)
+            raise type_mismatch(_describe_type(node), path, content)
         fields = {field["name"]: field for field in node["fields"]}
         for name in content:
             if name not in fields:
-                raise Misfit(inner(path, name), f"{node['name']} has no such field")
+                raise SchemaMismatchError(field_path(path, name), f"{node['name']} has no such field")
         return {
-            name: self._convert_field(field, content, inner(path, name)) for name, field in fields.items()
+            name: self._convert_field(field, content, field_path(path, name))
+            for name, field in fields.items()
         }
 
     def _convert_field(self, field: Any, content: dict[str, object], path: str) -> object:
         """Convert one field of a record, using its default if the field is missing."""
         if field["name"] in content:
             return self.convert(field["type"], content[field["name"]], path)
-        if DEFAULT not in field:
+        if DEFAULT_KEY not in field:
             branches = field["type"] if isinstance(field["type"], list) else [field["type"]]
-            raise Misfit(
+            raise SchemaMismatchError(
                 path, f"missing field with no default; expected {' or '.join(map(_describe_type, branches))}"
             )
-        return _AvroConverter(self._named, is_default=True).convert(field["type"], field[DEFAULT], path)
+        return _AvroConverter(self._named, is_default=True).convert(field["type"], field[DEFAULT_KEY], path)
 
 
 _Convert = Callable[[_AvroConverter, Any, object, str], object]
@@ -266,7 +276,7 @@ def _branch_name(branch: Any) -> str:
     """Return the name of a union branch: the name of a named type, or else the type itself."""
     if not isinstance(branch, dict):
         return str(branch)
-    return str(branch["name"] if branch["type"] in NAMED else branch["type"])
+    return str(branch["name"] if branch["type"] in NAMED_TYPES else branch["type"])
 
 
 def _describe_type(schema: Any) -> str:
@@ -276,6 +286,6 @@ def _describe_type(schema: Any) -> str:
     logical = schema.get("logicalType")
     return (
         _branch_name(schema)
-        if logical in (None, FLOAT)
-        else f"{_branch_name(schema)} ({logical.removeprefix(OURS)})"
+        if logical in (None, FLOAT_LOGICAL_TYPE)
+        else f"{_branch_name(schema)} ({logical.removeprefix(PRIVATE_PREFIX)})"
     )

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from ktui.adapters.common.decoded_text import SchemaReader
 
 Encode = Callable[[object], bytes]
-"""A function that encodes JSON to a payload. It raises `Misfit` for a field that does not match."""
+"""A function that encodes JSON to a payload. It raises `SchemaMismatchError` for a field that does not match."""
 
 
 class Encoder(NamedTuple):
@@ -29,7 +29,7 @@ class Encoder(NamedTuple):
     """The names of the types that can be encoded. Empty if the types have no names."""
 
 
-def bytes_in(content: object, encoding: str = "utf-8") -> bytes | None:
+def bytes_from_json(content: object, encoding: str = "utf-8") -> bytes | None:
     """Convert a string or a `{"base64": ...}` object, as `ktui tail` writes them, to bytes.
 
     Returns None for any other JSON value.

@@ -18,18 +18,18 @@ from referencing.exceptions import NoSuchResource, Unresolvable
 from referencing.jsonschema import DRAFT7
 
 from ktui.adapters.common.decoded_text import SchemaReader
-from ktui.adapters.common.exact_json import exact_text, last_of_each
+from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
 from ktui.adapters.records.decoding.registry_client import Schema
 from ktui.adapters.records.encoding.encoder import Encoder
-from ktui.adapters.records.encoding.misfit import Misfit, expected, inner
-from ktui.adapters.typed.expressions import is_found_by_schema
+from ktui.adapters.records.encoding.misfit import SchemaMismatchError, field_path, type_mismatch
+from ktui.adapters.typed.expressions import matches_schema_pattern
 
 _MAX_MESSAGE_LENGTH: Final = 200
 
 
 def _validate_pattern(validator: Any, pattern: str, instance: Any, _: Any) -> Iterator[ValidationError]:
     """Validate the `pattern` keyword, using JSON Schema's regular expression syntax."""
-    if validator.is_type(instance, "string") and not is_found_by_schema(pattern, instance):
+    if validator.is_type(instance, "string") and not matches_schema_pattern(pattern, instance):
         yield ValidationError(f"{instance!r} does not match {pattern!r}")
 
 
@@ -39,7 +39,7 @@ def _validate_pattern_properties(
     """Validate the `patternProperties` keyword, using JSON Schema's regular expression syntax."""
     for name in instance if validator.is_type(instance, "object") else ():
         for pattern, schema in patterns.items():
-            if is_found_by_schema(pattern, name):
+            if matches_schema_pattern(pattern, name):
                 yield from validator.descend(instance[name], schema, path=name, schema_path=pattern)
 
 
@@ -52,7 +52,9 @@ def _validate_additional_properties(
     if validator.is_type(instance, "object"):
         properties, patterns = dict(schema.get("properties", {})), schema.get("patternProperties", ())
         properties |= {
-            name: True for name in instance if any(is_found_by_schema(pattern, name) for pattern in patterns)
+            name: True
+            for name in instance
+            if any(matches_schema_pattern(pattern, name) for pattern in patterns)
         }
         default_validator = jsonschema.Draft7Validator.VALIDATORS["additionalProperties"]
         yield from default_validator(validator, allowed, instance, {"properties": properties})
@@ -73,7 +75,7 @@ _DRAFTS: Final = {
 }
 
 
-def encoder_of(schema: Schema) -> Encoder:
+def create_encoder(schema: Schema) -> Encoder:
     """Create an encoder that validates JSON against the schema and serializes it.
 
     Raises jsonschema's own exceptions if the schema is invalid.
@@ -87,19 +89,19 @@ def encoder_of(schema: Schema) -> Encoder:
         try:
             violation = best_match(validator.iter_errors(instance))
         except Unresolvable as error:
-            raise Misfit("", f"cannot resolve the schema reference {error.ref}") from None
+            raise SchemaMismatchError("", f"cannot resolve the schema reference {error.ref}") from None
         except (ValueError, re.error) as error:
-            raise Misfit("", str(error)) from None
+            raise SchemaMismatchError("", str(error)) from None
         if violation is not None:
             raise _to_mismatch_error(violation)
 
     def encode(instance: object) -> bytes:
         check(instance)
-        return exact_text(instance).encode()
+        return dump_exact_json(instance).encode()
 
     def read(payload: bytes) -> str:
         text = payload.decode()
-        check(last_of_each(text))
+        check(parse_json_last_wins(text))
         return text
 
     return Encoder(encode, reader=SchemaReader(read))
@@ -128,15 +130,15 @@ def _walk_references(schema: Schema) -> Iterator[tuple[str, str]]:
         yield from _walk_references(reference.schema)
 
 
-def _to_mismatch_error(error: ValidationError) -> Misfit:
-    """Convert a jsonschema validation error to a `Misfit` with the field path."""
+def _to_mismatch_error(error: ValidationError) -> SchemaMismatchError:
+    """Convert a jsonschema validation error to a `SchemaMismatchError` with the field path."""
     path = ""
     for step in error.absolute_path:
-        path = f"{path}[{step}]" if isinstance(step, int) else inner(path, step)
+        path = f"{path}[{step}]" if isinstance(step, int) else field_path(path, step)
     if error.validator == "type":
         kinds = error.validator_value if isinstance(error.validator_value, list) else [error.validator_value]
-        return expected(" or ".join(map(str, kinds)), path, error.instance)
+        return type_mismatch(" or ".join(map(str, kinds)), path, error.instance)
     message = error.message
-    return Misfit(
+    return SchemaMismatchError(
         path, message if len(message) <= _MAX_MESSAGE_LENGTH else f"{message[: _MAX_MESSAGE_LENGTH - 1]}…"
     )

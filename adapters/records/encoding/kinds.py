@@ -8,12 +8,12 @@ from typing import Final
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, Schema
 from ktui.adapters.records.encoding.encoder import Encode, Encoder
-from ktui.adapters.records.encoding.misfit import Misfit
+from ktui.adapters.records.encoding.misfit import SchemaMismatchError
 
 _MODULES: Final = {"AVRO": "avro", PROTOBUF: "protobuf", JSON: "json_schema"}
 
 
-def encoder_of(schema: Schema, what: str) -> Encoder:
+def create_encoder(schema: Schema, what: str) -> Encoder:
     """Create the encoder for an Avro, Protobuf or JSON schema.
 
     `what` names the schema in error messages. Raises ConfigError if the schema cannot be used.
@@ -34,14 +34,14 @@ def encoder_of(schema: Schema, what: str) -> Encoder:
 
 
 def _with_mismatch_errors(encode: Encode) -> Encode:
-    """Wrap an encode function so that unpaired surrogates and excessive nesting raise `Misfit`."""
+    """Wrap an encode function so that unpaired surrogates and excessive nesting raise `SchemaMismatchError`."""
 
     def checked(content: object) -> bytes:
         try:
             return encode(content)
         except UnicodeEncodeError:
-            raise Misfit("", "the text contains an unpaired surrogate") from None
+            raise SchemaMismatchError("", "the text contains an unpaired surrogate") from None
         except RecursionError:
-            raise Misfit("", "the data is nested too deeply") from None
+            raise SchemaMismatchError("", "the data is nested too deeply") from None
 
     return checked

@@ -8,7 +8,7 @@ from typing import Final
 _MAX_VALUE_LENGTH: Final = 60
 
 
-class Misfit(ValueError):
+class SchemaMismatchError(ValueError):
     """Data does not match its schema.
 
     The message names the field and the problem: `items[1].price: expected double, got "abc"`.
@@ -18,7 +18,7 @@ class Misfit(ValueError):
         super().__init__(f"{path}: {complaint}" if path else complaint)
 
 
-def expected(what: str, path: str, content: object) -> Misfit:
+def type_mismatch(what: str, path: str, content: object) -> SchemaMismatchError:
     """Build the error for a value at `path` that is not of the expected type `what`.
 
     >>> str(expected("double", "items[1].price", "abc"))
@@ -26,9 +26,9 @@ def expected(what: str, path: str, content: object) -> Misfit:
     """
     text = json.dumps(content, ensure_ascii=False)
     excerpt = text if len(text) <= _MAX_VALUE_LENGTH else f"{text[: _MAX_VALUE_LENGTH - 1]}…"
-    return Misfit(path, f"expected {what}, got {excerpt}")
+    return SchemaMismatchError(path, f"expected {what}, got {excerpt}")
 
 
-def inner(path: str, name: str) -> str:
+def field_path(path: str, name: str) -> str:
     """Return the dotted path of the field `name` inside `path`."""
     return f"{path}.{name}" if path else name

@@ -6,10 +6,10 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
 
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.exact_json import last_of_each, parse_json, restored
-from ktui.adapters.records.decoding.written_by import written_by
-from ktui.adapters.records.encoding.encoder import Encode, Encoder, bytes_in
-from ktui.adapters.records.encoding.misfit import Misfit
+from ktui.adapters.common.exact_json import parse_json, parse_json_last_wins, restore_unchanged
+from ktui.adapters.records.decoding.written_by import detect_writer_schema
+from ktui.adapters.records.encoding.encoder import Encode, Encoder, bytes_from_json
+from ktui.adapters.records.encoding.misfit import SchemaMismatchError
 from ktui.adapters.records.record import Headers
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
@@ -39,7 +39,7 @@ class PartEncoder:
         return bool(self.before) or self.header is not None
 
     def serialize(self, content: object) -> bytes:
-        """Encode JSON and prepend the schema prefix. Raises `Misfit` if it does not match the schema."""
+        """Encode JSON and prepend the schema prefix. Raises `SchemaMismatchError` if it does not match the schema."""
         return self.before + self.encode(content)
 
     def for_line(self, given: Mapping[str, Any], part: RecordPart, headers: Headers = ()) -> PartEncoder:
@@ -52,7 +52,7 @@ class PartEncoder:
         if self.by_type is None or part not in decoded:
             return self
         if name is None:
-            return self._for_message_path(bytes_in(given.get(part)), part, headers) or self
+            return self._for_message_path(bytes_from_json(given.get(part)), part, headers) or self
         try:
             return self.by_type(str(name))
         except ValueError as error:
@@ -64,7 +64,7 @@ class PartEncoder:
 
         Exports from older releases do not include type names.
         """
-        reference = None if data is None else written_by(data, part, headers)
+        reference = None if data is None else detect_writer_schema(data, part, headers)
         if data is None or reference is None or self.by_type is None:
             return None
         if self.encoder is None or self.encoder.reader is None or not self.encoder.path:
@@ -87,7 +87,7 @@ class PartEncoder:
         if problem is not None:
             raise ValueError(f"the {part} was not decoded when it was exported: {problem}")
         raw, name = given.get(part), str(part)
-        data = bytes_in(raw)
+        data = bytes_from_json(raw)
         if name in decoded and data is None:
             changed = "null" if raw is None else "no longer the original bytes"
             raise ValueError(
@@ -98,7 +98,7 @@ class PartEncoder:
             return None
         try:
             if data is None or name not in decoded:
-                if data is not None and written_by(data, part, headers) is not None:
+                if data is not None and detect_writer_schema(data, part, headers) is not None:
                     raise ValueError(
                         "the data uses a schema but was not decoded; export the record again with "
                         "--schema-registry"
@@ -117,7 +117,7 @@ class PartEncoder:
         """
         try:
             return self.serialize(content)
-        except Misfit:
+        except SchemaMismatchError:
             if not isinstance(content, str) or content[:1] not in ("{", "["):
                 raise
         return self.serialize(parse_json(content))
@@ -137,11 +137,11 @@ class PartEncoder:
             payloads = _candidate_payloads(data, part, headers, has_path=bool(self.encoder.path))
         for payload in payloads:
             try:
-                original = last_of_each(reader(self.encoder.path + payload))
+                original = parse_json_last_wins(reader(self.encoder.path + payload))
             except Exception:  # noqa: BLE001 - each library has errors of its own for bytes that do not fit
                 continue
             is_same = repr(content) == repr(original)  # The common case, and cheap to check.
-            content = original if is_same else restored(content, original)
+            content = original if is_same else restore_unchanged(content, original)
             if content is original:
                 return self.before + payload if self.names_schema else data
         return self.before + (self.encoder.encode_read or self.encode)(content)
@@ -151,7 +151,7 @@ def _candidate_payloads(
     data: bytes, part: RecordPart, headers: Headers, *, has_path: bool
 ) -> Iterator[bytes]:
     """Yield the possible payloads of the data: first without its schema prefix, then unchanged."""
-    reference = written_by(data, part, headers)
+    reference = detect_writer_schema(data, part, headers)
     if reference is not None:
         payload = data[reference.start :]
         if has_path:

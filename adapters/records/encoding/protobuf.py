@@ -7,10 +7,15 @@ from typing import Any, Final
 
 from google.protobuf import descriptor_pb2, json_format, message_factory
 
-from ktui.adapters.records.decoding.protobuf import file_of, message_in, message_names, reader_of
+from ktui.adapters.records.decoding.protobuf import (
+    build_file_descriptor,
+    create_reader,
+    find_message,
+    message_names,
+)
 from ktui.adapters.records.decoding.registry_client import Schema
 from ktui.adapters.records.encoding.encoder import Encoder
-from ktui.adapters.records.encoding.misfit import Misfit, expected, inner
+from ktui.adapters.records.encoding.misfit import SchemaMismatchError, field_path, type_mismatch
 
 _REPEATED: Final = descriptor_pb2.FieldDescriptorProto.LABEL_REPEATED
 _PARSE_ERRORS: Final = (json_format.Error, ValueError, TypeError, LookupError, AttributeError)
@@ -19,13 +24,13 @@ _EXAMPLES: Final = {
 }  # fmt: skip
 
 
-def encoder_of(schema: Schema) -> Encoder:
+def create_encoder(schema: Schema) -> Encoder:
     """Create a Protobuf encoder.
 
     Raises one of `decoding.protobuf.FAILURES` if the schema is invalid or lacks the selected message.
     """
-    file, pool = file_of(schema)
-    steps, descriptor = message_in(file, schema.message)
+    file, pool = build_file_descriptor(schema)
+    steps, descriptor = find_message(file, schema.message)
     path = b"\0" if steps == (0,) else b"".join(map(_encode_zigzag, (len(steps), *steps)))
     message_class = message_factory.GetMessageClass(descriptor)
     builder = _MessageBuilder(pool)
@@ -36,7 +41,7 @@ def encoder_of(schema: Schema) -> Encoder:
         return bytes(message.SerializeToString())
 
     types = message_names(file) if schema.message is None else (str(descriptor.full_name),)
-    return Encoder(encode, path, reader_of(schema), types=types)
+    return Encoder(encode, path, create_reader(schema), types=types)
 
 
 class _MessageBuilder:
@@ -46,35 +51,39 @@ class _MessageBuilder:
         self._pool = pool
 
     def fill(self, message: Any, content: object) -> None:
-        """Populate a message from JSON. Raises `Misfit` if a field is invalid or a required field is missing."""
+        """Populate a message from JSON. Raises `SchemaMismatchError` if a field is invalid or a required field is missing."""
         mismatch = _find_non_object(message.DESCRIPTOR, content, "")
         if mismatch is not None:
             raise mismatch
         try:
             json_format.ParseDict(content, message, descriptor_pool=self._pool)
         except _PARSE_ERRORS as error:
-            raise self._find_mismatch(message.DESCRIPTOR, content, "") or Misfit("", str(error)) from None
+            raise self._find_mismatch(message.DESCRIPTOR, content, "") or SchemaMismatchError(
+                "", str(error)
+            ) from None
         missing = message.FindInitializationErrors()
         if missing:
-            raise Misfit(missing[0], "required field is missing")
+            raise SchemaMismatchError(missing[0], "required field is missing")
 
-    def _find_mismatch(self, descriptor: Any, content: object, path: str) -> Misfit | None:
+    def _find_mismatch(self, descriptor: Any, content: object, path: str) -> SchemaMismatchError | None:
         """Return the error for the first field that fails to parse on its own, or None if every field parses."""
         if _is_well_known_type(descriptor) or not isinstance(content, dict):
             example = _EXAMPLES.get(descriptor.full_name)
-            return expected(
+            return type_mismatch(
                 f"{descriptor.full_name}{f' such as {example}' if example else ''}", path, content
             )
         for name, value in content.items():
             if self._is_valid_field(descriptor, name, value):
                 continue
-            field, child_path = _find_field(descriptor, name), inner(path, name)
+            field, child_path = _find_field(descriptor, name), field_path(path, name)
             if field is None:
-                return Misfit(child_path, f"{descriptor.full_name} has no such field")
+                return SchemaMismatchError(child_path, f"{descriptor.full_name} has no such field")
             return self._field_mismatch(descriptor, field, name, value, child_path)
         return None
 
-    def _field_mismatch(self, descriptor: Any, field: Any, name: str, value: object, path: str) -> Misfit:
+    def _field_mismatch(
+        self, descriptor: Any, field: Any, name: str, value: object, path: str
+    ) -> SchemaMismatchError:
         """Return the error for an invalid field, narrowed to one element if the field is repeated or a map."""
         if not _is_repeated(field):
             return self._value_mismatch(field, value, path)
@@ -86,16 +95,16 @@ class _MessageBuilder:
             )
             field = field.message_type.fields_by_name["value"]
         if not is_collection:
-            return expected(expected_type, path, value)
+            return type_mismatch(expected_type, path, value)
         for child_path, item, singleton in _split_elements(value, path):
             if not self._is_valid_field(descriptor, name, singleton):
                 return self._value_mismatch(field, item, child_path)
-        return expected(expected_type, path, value)
+        return type_mismatch(expected_type, path, value)
 
-    def _value_mismatch(self, field: Any, value: object, path: str) -> Misfit:
+    def _value_mismatch(self, field: Any, value: object, path: str) -> SchemaMismatchError:
         """Return the error for one invalid value, narrowed to a nested field if the value is a message."""
         found = None if field.message_type is None else self._find_mismatch(field.message_type, value, path)
-        return found or expected(_describe_type(field), path, value)
+        return found or type_mismatch(_describe_type(field), path, value)
 
     def _is_valid_field(self, descriptor: Any, name: str, value: object) -> bool:
         """Return whether a message with only this field parses."""
@@ -108,7 +117,7 @@ class _MessageBuilder:
         return True
 
 
-def _find_non_object(descriptor: Any, content: object, path: str) -> Misfit | None:
+def _find_non_object(descriptor: Any, content: object, path: str) -> SchemaMismatchError | None:
     """Return an error for the first message that is not given as a JSON object, or None.
 
     Protobuf itself accepts an empty string or list as an empty message.
@@ -116,12 +125,12 @@ def _find_non_object(descriptor: Any, content: object, path: str) -> Misfit | No
     if _is_well_known_type(descriptor):
         return None
     if not isinstance(content, dict):
-        return expected(descriptor.full_name, path, content)
+        return type_mismatch(descriptor.full_name, path, content)
     for name, value in content.items():
         field = _find_field(descriptor, name)
         if field is None or field.message_type is None or value is None:
             continue
-        child_path, item_type = inner(path, name), field.message_type
+        child_path, item_type = field_path(path, name), field.message_type
         parts: Iterable[tuple[str, object, object]] = ((child_path, value, None),)
         if _is_repeated(field):
             parts = (
@@ -149,7 +158,7 @@ def _find_field(descriptor: Any, name: str) -> Any:
 def _split_elements(collection: Any, path: str) -> Iterator[tuple[str, object, object]]:
     """Yield the path and value of each element of a list or map, and a collection of only that element."""
     if isinstance(collection, dict):
-        yield from ((inner(path, key), value, {key: value}) for key, value in collection.items())
+        yield from ((field_path(path, key), value, {key: value}) for key, value in collection.items())
     else:
         yield from ((f"{path}[{index}]", value, [value]) for index, value in enumerate(collection))
 

@@ -13,13 +13,19 @@ from typing import Any
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.exact_json import parse_json
-from ktui.adapters.common.schema_file import SchemaFile, file_of
+from ktui.adapters.common.schema_file import SchemaFile, find_schema_file
 from ktui.adapters.common.schema_ids import ID_HEADERS, MAGIC, type_reference
-from ktui.adapters.records.decoding.registry_client import PROTOBUF, Absent, IdFor, RegistryClient, Schema
+from ktui.adapters.records.decoding.registry_client import (
+    PROTOBUF,
+    RegistryClient,
+    RegistryNotFoundError,
+    Schema,
+    SubjectSchemaId,
+)
 from ktui.adapters.records.decoding.schema_files import read_schema
-from ktui.adapters.records.decoding.written_by import WrittenSchema, guid_header
-from ktui.adapters.records.encoding.kinds import encoder_of
-from ktui.adapters.records.encoding.misfit import Misfit
+from ktui.adapters.records.decoding.written_by import WriterSchema, guid_header
+from ktui.adapters.records.encoding.kinds import create_encoder
+from ktui.adapters.records.encoding.misfit import SchemaMismatchError
 from ktui.adapters.records.encoding.part_encoder import PartEncoder
 from ktui.adapters.records.record import Headers
 from ktui.aliases import method_aliases
@@ -74,7 +80,7 @@ class TopicEncoders:
             return self.key.serialize(text.decode())
         except ValueError as error:
             raise ValueError(
-                f"invalid key: {json_error if isinstance(json_error, Misfit) else error}"
+                f"invalid key: {json_error if isinstance(json_error, SchemaMismatchError) else error}"
             ) from None
 
     def with_schema_headers(self, headers: Headers, key: bytes | None, value: bytes | None) -> Headers:
@@ -93,7 +99,7 @@ class TopicEncoders:
         return tuple(result)
 
 
-def newest_encoders(
+def fetch_latest_encoders(
     registry: RegistryClient,
     topic: str,
     message: str | None = None,
@@ -107,7 +113,7 @@ def newest_encoders(
     `message` selects the Protobuf message for values, which defaults to the first. `in_headers` puts schema IDs
     in headers. The subjects default to TOPIC-key and TOPIC-value.
 
-    Raises `Failed` if a request fails, `Absent` if values have no schema, and ConfigError if a schema cannot be
+    Raises `RegistryError` if a request fails, `RegistryNotFoundError` if values have no schema, and ConfigError if a schema cannot be
     used.
     """
     value = _fetch_latest_encoder(registry, value_subject or f"{topic}-value", message, in_headers=in_headers)
@@ -115,18 +121,18 @@ def newest_encoders(
         return TopicEncoders(
             value, _fetch_latest_encoder(registry, key_subject or f"{topic}-key", in_headers=in_headers)
         )
-    except Absent:
+    except RegistryNotFoundError:
         if key_subject:
             raise
         return TopicEncoders(value)
 
 
-def file_encoders(files: Sequence[SchemaFile], topic: str) -> TopicEncoders | None:
+def load_file_encoders(files: Sequence[SchemaFile], topic: str) -> TopicEncoders | None:
     """Create encoders from the schema files configured for a topic, or return None if there are none.
 
     This blocks, so call it in a thread. Raises ConfigError if a file cannot be used.
     """
-    found = {part: file_of(files, topic, part) for part in RecordPart}
+    found = {part: find_schema_file(files, topic, part) for part in RecordPart}
     encoders = {
         str(part): _create_part_encoder(
             read_schema(file), file.path, lambda _: (b"", None), has_one_type=True
@@ -137,12 +143,12 @@ def file_encoders(files: Sequence[SchemaFile], topic: str) -> TopicEncoders | No
     return TopicEncoders(**encoders) if encoders else None
 
 
-def encoder_as_written(
-    registry: RegistryClient | None, written: WrittenSchema, data: bytes, type_name: str
+def load_matching_encoder(
+    registry: RegistryClient | None, written: WriterSchema, data: bytes, type_name: str
 ) -> PartEncoder:
     """Create an encoder with the same schema, type and prefix that `data` was written with.
 
-    This blocks, so call it in a thread. Raises `Failed`, ConfigError or ValueError.
+    This blocks, so call it in a thread. Raises `RegistryError`, ConfigError or ValueError.
     """
     schema_key, what = written.schema, f"schema {written.schema}"
     if isinstance(schema_key, SchemaFile):
@@ -177,7 +183,7 @@ def _fetch_latest_encoder(
             f"{', '.join(latest.writing_rules)}. Records would be written without the encryption or validation "
             "that the rules require"
         )
-    schema = registry.schema(IdFor(latest.number, subject), is_whole=True)
+    schema = registry.schema(SubjectSchemaId(latest.number, subject), is_whole=True)
     if message is not None and schema.kind != PROTOBUF:
         raise ConfigError(
             f"cannot use message {message}: the latest schema of {subject} is not a Protobuf schema"
@@ -212,7 +218,7 @@ def _create_part_encoder(
     """
 
     def build_encoder(schema: Schema, by_type: Callable[[str], PartEncoder] | None = None) -> PartEncoder:
-        encoder = encoder_of(schema, what)
+        encoder = create_encoder(schema, what)
         return PartEncoder(encoder.encode, *framing(encoder.path), encoder, by_type)
 
     @cache

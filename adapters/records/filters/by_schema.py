@@ -11,26 +11,26 @@ from ktui.adapters.records.filters.conditions import (
     AnyContains,
     AnyOf,
     Condition,
-    JsonHolds,
+    DecodedKeyCondition,
+    DecodedValueCondition,
+    JsonCondition,
     KeyContains,
     KeyIs,
     KeyMatches,
-    KeyReads,
     KeyStarts,
+    Negation,
     ReadJson,
     ReadText,
     ValueContains,
     ValueIs,
     ValueMatches,
-    ValueReads,
-    Without,
 )
-from ktui.adapters.records.keys import is_text
+from ktui.adapters.records.keys import is_text_key
 from ktui.frozen import frozen
 
 
 @frozen
-class Texts:
+class TextDecoders:
     """The functions that decode keys and values with a schema to text. None means that only raw bytes are compared."""
 
     key: ReadText | None = field(default=None, compare=False, repr=False)
@@ -40,41 +40,43 @@ class Texts:
     all_values: bool = False
 
 
-NO_TEXTS: Final = Texts()
+NO_TEXT_DECODERS: Final = TextDecoders()
 
 
-def reading_by(condition: Condition, read: ReadJson, texts: Texts = NO_TEXTS) -> Condition:
+def apply_decoders(condition: Condition, read: ReadJson, texts: TextDecoders = NO_TEXT_DECODERS) -> Condition:
     """Return a copy of a condition that decodes JSON values with `read`, and key and value text with `texts`."""
     match condition:
-        case JsonHolds():
+        case JsonCondition():
             return replace(condition, read=read)
-        case KeyIs(bytes() as key) | KeyStarts(key) | KeyContains(key) if texts.key is not None and is_text(
-            key
+        case KeyIs(bytes() as key) | KeyStarts(key) | KeyContains(key) if (
+            texts.key is not None and is_text_key(key)
         ):
-            return KeyReads(condition, texts.key, texts.all_keys)
+            return DecodedKeyCondition(condition, texts.key, texts.all_keys)
         case KeyMatches() if texts.key is not None:
-            return KeyReads(condition, texts.key, texts.all_keys)
+            return DecodedKeyCondition(condition, texts.key, texts.all_keys)
         case AnyContains() if texts.key is not None and texts.value is not None:
-            in_keys = KeyReads(condition, texts.key, texts.all_keys)
-            return ValueReads(in_keys, texts.value, texts.all_values)
+            in_keys = DecodedKeyCondition(condition, texts.key, texts.all_keys)
+            return DecodedValueCondition(in_keys, texts.value, texts.all_values)
         case ValueIs(bytes()) | ValueContains() | ValueMatches() if texts.value is not None:
-            return ValueReads(condition, texts.value, texts.all_values)
-        case Without():
-            return Without(reading_by(condition.inner, read, texts))
+            return DecodedValueCondition(condition, texts.value, texts.all_values)
+        case Negation():
+            return Negation(apply_decoders(condition.inner, read, texts))
         case AllOf() | AnyOf():
-            return replace(condition, parts=tuple(reading_by(part, read, texts) for part in condition.parts))
+            return replace(
+                condition, parts=tuple(apply_decoders(part, read, texts) for part in condition.parts)
+            )
     return condition
 
 
-def leaves_of(condition: Condition) -> Iterator[Condition]:
+def leaf_conditions(condition: Condition) -> Iterator[Condition]:
     """Yield the individual conditions inside a negation, conjunction or disjunction, recursively."""
     match condition:
-        case Without():
-            yield from leaves_of(condition.inner)
+        case Negation():
+            yield from leaf_conditions(condition.inner)
         case AllOf() | AnyOf():
             for part in condition.parts:
-                yield from leaves_of(part)
-        case ValueReads(KeyReads() as inner):
+                yield from leaf_conditions(part)
+        case DecodedValueCondition(DecodedKeyCondition() as inner):
             yield from (condition, inner)
         case _:
             yield condition

@@ -11,14 +11,14 @@ from collections.abc import Callable, Sequence
 from dataclasses import field
 from typing import ClassVar, Final, NamedTuple, Protocol
 
-from ktui.adapters.records.filters.needles import needles_of, zigzag
-from ktui.adapters.records.filters.traces import is_same, traces_of
-from ktui.adapters.typed.expressions import is_found
-from ktui.adapters.typed.json_fields import ABSENT, Expression, json_of
+from ktui.adapters.records.filters.needles import encode_length, regex_needles
+from ktui.adapters.records.filters.traces import extract_traces, is_same_trace_id
+from ktui.adapters.typed.expressions import safe_search
+from ktui.adapters.typed.json_fields import ABSENT, Expression, try_parse_json
 from ktui.frozen import frozen
 
 ReadJson = Callable[[bytes | None, Sequence[tuple[str, bytes | None]]], object]
-"""A function that returns the parsed JSON of a value, given the record's headers, or ABSENT. It may raise `NotYet`."""
+"""A function that returns the parsed JSON of a value, given the record's headers, or ABSENT. It may raise `EvaluationPendingError`."""
 ReadText = Callable[[bytes | None, Sequence[tuple[str, bytes | None]]], str | None]
 """A function that returns the schema-decoded text of a key or value, given the record's headers, or None if it
 has no schema.
@@ -26,7 +26,7 @@ has no schema.
 _MAX_CACHED_KEYS: Final = 10_000
 
 
-class Contents(Protocol):
+class RecordContents(Protocol):
     """The record fields that conditions inspect, provided by a `Record` or by a raw record from a batch."""
 
     @property
@@ -63,9 +63,9 @@ class KeyIs:
     @property
     def needles(self) -> tuple[bytes, ...]:
         """Return the bytes that every matching record contains: the key preceded by its zigzag varint length."""
-        return () if self.key is None else (zigzag(len(self.key)) + self.key,)
+        return () if self.key is None else (encode_length(len(self.key)) + self.key,)
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the record's key equals the expected key."""
         return record.key == self.key
 
@@ -81,7 +81,7 @@ class KeyStarts:
         """Return the bytes that every matching record contains: the prefix, unless it is empty."""
         return (self.prefix,) if self.prefix else ()
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the record's key starts with the prefix."""
         return record.key is not None and record.key.startswith(self.prefix)
 
@@ -90,7 +90,7 @@ class KeyStarts:
 class KeyContains(_Contains):
     """A condition that the key contains a byte string."""
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the record's key contains the byte string."""
         return record.key is not None and self.part in record.key
 
@@ -105,9 +105,9 @@ class KeyMatches:
     @property
     def needles(self) -> tuple[bytes, ...]:
         """Return the literal bytes that every match of the pattern contains, if any."""
-        return needles_of(self.pattern)
+        return regex_needles(self.pattern)
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the pattern matches in the record's key."""
         key = record.key
         if key is None:
@@ -116,12 +116,12 @@ class KeyMatches:
         if is_match is None:
             if len(self._known) >= _MAX_CACHED_KEYS:
                 self._known.clear()
-            is_match = self._known[key] = is_found(self.pattern, _decode_utf8(key))
+            is_match = self._known[key] = safe_search(self.pattern, _decode_utf8(key))
         return is_match
 
 
 @frozen
-class KeyReads:
+class DecodedKeyCondition:
     """A wrapper that also tests a key or text condition against the schema-decoded key."""
 
     inner: KeyIs | KeyStarts | KeyContains | KeyMatches | AnyContains
@@ -134,7 +134,7 @@ class KeyReads:
         """Return the needles of the inner condition, which are valid only for batches whose keys have no schema."""
         return () if self.reads_all else self.inner.needles
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the inner condition matches the raw record or its decoded key."""
         if self.inner.holds(record):
             return True
@@ -166,9 +166,9 @@ class ValueIs:
     @property
     def needles(self) -> tuple[bytes, ...]:
         """Return the bytes that every matching record contains: the value preceded by its zigzag varint length."""
-        return () if self.value is None else (zigzag(len(self.value)) + self.value,)
+        return () if self.value is None else (encode_length(len(self.value)) + self.value,)
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the record's value equals the expected value."""
         return record.value == self.value
 
@@ -177,7 +177,7 @@ class ValueIs:
 class ValueContains(_Contains):
     """A condition that the value contains a byte string."""
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the record's value contains the byte string."""
         return record.value is not None and self.part in record.value
 
@@ -191,18 +191,18 @@ class ValueMatches:
     @property
     def needles(self) -> tuple[bytes, ...]:
         """Return the literal bytes that every match of the pattern contains, if any."""
-        return needles_of(self.pattern)
+        return regex_needles(self.pattern)
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the pattern matches in the record's value."""
-        return record.value is not None and is_found(self.pattern, _decode_utf8(record.value))
+        return record.value is not None and safe_search(self.pattern, _decode_utf8(record.value))
 
 
 @frozen
 class AnyContains(_Contains):
     """A condition that the key, the value or any header value contains a byte string. Bare words in a filter use it."""
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the record's key, value or any header value contains the byte string."""
         part = self.part
         return (
@@ -213,10 +213,10 @@ class AnyContains(_Contains):
 
 
 @frozen
-class ValueReads:
+class DecodedValueCondition:
     """A wrapper that also tests a value or text condition against the schema-decoded value."""
 
-    inner: ValueIs | ValueContains | ValueMatches | KeyReads
+    inner: ValueIs | ValueContains | ValueMatches | DecodedKeyCondition
     read: ReadText = field(compare=False, repr=False)
     reads_all: bool = False
     """True if a schema file applies to every value, not only to values that carry a schema ID."""
@@ -226,7 +226,7 @@ class ValueReads:
         """Return the needles of the inner condition, which are valid only for batches whose values have no schema."""
         return () if self.reads_all else self.inner.needles
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the inner condition matches the raw record or its decoded value."""
         if self.inner.holds(record):
             return True
@@ -250,7 +250,7 @@ class HasHeader:
         """Return the bytes that every matching record contains: the header name."""
         return (_encode_utf8(self.name),) if self.name else ()
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the record has a header with this name."""
         return any(name == self.name for name, _ in record.headers)
 
@@ -267,7 +267,7 @@ class HeaderIs:
         """Return the bytes that every matching record contains: the header name and value."""
         return tuple(part for part in (_encode_utf8(self.name), self.value) if part)
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the record has a header with this name and value."""
         return any(name == self.name and value == self.value for name, value in record.headers)
 
@@ -284,7 +284,7 @@ class HeaderContains:
         """Return the bytes that every matching record contains: the header name and the substring."""
         return tuple(part for part in (_encode_utf8(self.name), self.part) if part)
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether a header with this name contains the byte string."""
         return any(name == self.name and self.part in (value or b"") for name, value in record.headers)
 
@@ -299,12 +299,12 @@ class HeaderMatches:
     @property
     def needles(self) -> tuple[bytes, ...]:
         """Return the bytes that every matching record contains: the header name and the pattern's literal text."""
-        return tuple(part for part in (_encode_utf8(self.name), *needles_of(self.pattern)) if part)
+        return tuple(part for part in (_encode_utf8(self.name), *regex_needles(self.pattern)) if part)
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the pattern matches in a header with this name."""
         values = (value for name, value in record.headers if name == self.name and value is not None)
-        return any(is_found(self.pattern, _decode_utf8(value)) for value in values)
+        return any(safe_search(self.pattern, _decode_utf8(value)) for value in values)
 
 
 @frozen
@@ -319,14 +319,16 @@ class HasTrace:
         """Return the bytes that every matching record contains: the encoded ID."""
         return (self.written,)
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether one of the record's trace or correlation headers carries the ID."""
         candidates = [(name, value) for name, value in record.headers if value and self.written in value]
-        return bool(candidates) and any(is_same(trace.id, self.id) for trace in traces_of(candidates))
+        return bool(candidates) and any(
+            is_same_trace_id(trace.id, self.id) for trace in extract_traces(candidates)
+        )
 
 
 @frozen
-class Within:
+class InTimeRange:
     """A condition that the timestamp is in a range of milliseconds since the epoch.
 
     `since` is inclusive, `until` is exclusive, and None is unbounded. Records without a timestamp never match.
@@ -336,7 +338,7 @@ class Within:
     until: int | None = None
     needles: ClassVar[tuple[bytes, ...]] = ()
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the record's timestamp is in the range."""
         timestamp = record.timestamp
         if timestamp is None or timestamp < 0:
@@ -347,28 +349,28 @@ class Within:
 
 
 @frozen
-class JsonHolds:
+class JsonCondition:
     """A condition that the value is JSON and satisfies an expression. Values that are not JSON never match."""
 
     expression: Expression
-    read: ReadJson = field(default=lambda value, headers: json_of(value), compare=False, repr=False)
+    read: ReadJson = field(default=lambda value, headers: try_parse_json(value), compare=False, repr=False)
     needles: ClassVar[tuple[bytes, ...]] = ()
     """Empty, because JSON can encode the same text in several ways."""
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the record's value is JSON that satisfies the expression."""
         document = self.read(record.value, record.headers) if record.value else ABSENT
         return document is not ABSENT and self.expression.holds(document)
 
 
 @frozen
-class Without:
+class Negation:
     """The negation of a condition."""
 
     inner: Condition
     needles: ClassVar[tuple[bytes, ...]] = ()
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the record fails the inner condition."""
         return not self.inner.holds(record)
 
@@ -384,7 +386,7 @@ class AllOf:
         """Return the bytes that every matching record contains: the needles of all the conditions."""
         return tuple(needle for part in self.parts for needle in part.needles)
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the record satisfies every condition."""
         return all(part.holds(record) for part in self.parts)
 
@@ -396,16 +398,16 @@ class AnyOf:
     parts: tuple[Condition, ...]
     needles: ClassVar[tuple[bytes, ...]] = ()
 
-    def holds(self, record: Contents) -> bool:
+    def holds(self, record: RecordContents) -> bool:
         """Return whether the record satisfies at least one condition."""
         return any(part.holds(record) for part in self.parts)
 
 
-OF_KEYS = KeyIs | KeyStarts | KeyContains | KeyMatches | KeyReads
+KEY_CONDITIONS = KeyIs | KeyStarts | KeyContains | KeyMatches | DecodedKeyCondition
 """The condition types that inspect only the key."""
 Condition = (
-    KeyIs | KeyStarts | KeyContains | KeyMatches | KeyReads | ValueIs | ValueContains | ValueMatches | AnyContains
-    | ValueReads | HasHeader | HeaderIs | HeaderContains | HeaderMatches | Within | JsonHolds | Without | AllOf
+    KeyIs | KeyStarts | KeyContains | KeyMatches | DecodedKeyCondition | ValueIs | ValueContains | ValueMatches | AnyContains
+    | DecodedValueCondition | HasHeader | HeaderIs | HeaderContains | HeaderMatches | InTimeRange | JsonCondition | Negation | AllOf
     | AnyOf | HasTrace
 )  # fmt: skip
 

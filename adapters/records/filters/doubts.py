@@ -9,7 +9,7 @@ from typing import Final
 
 from ktui.adapters.records.filters import conditions as c
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.typed.json_fields import Matches
+from ktui.adapters.typed.json_fields import FieldRegexMatch
 
 _COLON: Final = re.compile(r"([A-Za-z_][\w.-]*):(?!\\?/\\?/)(\S*)")
 _VERBS: Final = frozenset(("is", "equals", "contains", "like", "between", "exists", "in"))
@@ -17,7 +17,7 @@ _SLASHES: Final = re.compile(r"/(.+)/([a-z]*)", re.DOTALL)
 _LIST: Final = re.compile(r"[^,|]+(?:[,|][^,|]+)+")
 
 
-def doubt_of(wanted: Filter) -> str | None:
+def syntax_hint(wanted: Filter) -> str | None:
     """Return a hint about the first part of the filter that looks like a syntax mistake, or None."""
     return next(_condition_hints(wanted.conditions), None)
 
@@ -27,19 +27,19 @@ def _condition_hints(conditions: Iterable[c.Condition]) -> Iterator[str]:
     listed = tuple(conditions)
     for condition, following in pairwise((*listed, None)):
         match condition:
-            case c.Without(inner):
+            case c.Negation(inner):
                 yield from _condition_hints((inner,))
             case c.AllOf(parts) | c.AnyOf(parts):
                 yield from _condition_hints(parts)
             case c.AnyContains(part):
                 yield from _search_text_hints(_decode_utf8(part), following)
-            case c.KeyReads(inner) | c.ValueReads(inner):
+            case c.DecodedKeyCondition(inner) | c.DecodedValueCondition(inner):
                 yield from _condition_hints((inner,))
             case c.KeyIs(bytes() as key):
                 yield from _key_list_hints(_decode_utf8(key))
             case c.KeyMatches(pattern) | c.ValueMatches(pattern) | c.HeaderMatches(_, pattern):
                 yield from _regex_hints(pattern)
-            case c.JsonHolds(Matches(_, pattern)):
+            case c.JsonCondition(FieldRegexMatch(_, pattern)):
                 yield from _regex_hints(pattern)
 
 

@@ -12,7 +12,7 @@ _REQUIRED_ESCAPES: Final = {'"': '\\"', "\\": r"\\", "\n": r"\n", "\r": r"\r", "
 _HTML_CHARACTERS: Final = "<>&='"
 
 
-def forms_of(text: str) -> Iterable[str]:
+def escaped_variants(text: str) -> Iterable[str]:
     """Return the text followed by each distinct way that common JSON libraries escape it."""
     escapers = (
         str,

@@ -8,21 +8,26 @@ from functools import cached_property, partial
 from typing import Final
 
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.records.filters.by_schema import NO_TEXTS, Texts, leaves_of, reading_by
+from ktui.adapters.records.filters.by_schema import (
+    NO_TEXT_DECODERS,
+    TextDecoders,
+    apply_decoders,
+    leaf_conditions,
+)
 from ktui.adapters.records.filters.conditions import (
-    OF_KEYS,
+    KEY_CONDITIONS,
     AnyOf,
     Condition,
-    Contents,
+    DecodedKeyCondition,
+    DecodedValueCondition,
+    InTimeRange,
     KeyIs,
-    KeyReads,
     ReadJson,
-    ValueReads,
-    Within,
+    RecordContents,
 )
 from ktui.adapters.records.record import Record
-from ktui.adapters.typed.expressions import TakesTooLong
-from ktui.adapters.typed.json_fields import NotYet
+from ktui.adapters.typed.expressions import RegexTimeoutError
+from ktui.adapters.typed.json_fields import EvaluationPendingError
 from ktui.aliases import method_aliases
 
 _MAX_ALTERNATIVES: Final = 8
@@ -81,7 +86,9 @@ class Filter:
     def _required_keys(self) -> list[bytes | None]:
         """Return the keys of all exact-key conditions, except those whose bytes depend on a schema file."""
         plain = (
-            condition.inner if isinstance(condition, KeyReads) and not condition.reads_all else condition
+            condition.inner
+            if isinstance(condition, DecodedKeyCondition) and not condition.reads_all
+            else condition
             for condition in self.conditions
         )
         return [condition.key for condition in plain if isinstance(condition, KeyIs)]
@@ -90,26 +97,30 @@ class Filter:
     def reads_keys(self) -> bool:
         """Return whether any condition tests schema-decoded keys."""
         return any(
-            isinstance(leaf, KeyReads) for condition in self.conditions for leaf in leaves_of(condition)
+            isinstance(leaf, DecodedKeyCondition)
+            for condition in self.conditions
+            for leaf in leaf_conditions(condition)
         )
 
     @cached_property
     def reads_values(self) -> bool:
         """Return whether any condition tests the schema-decoded text of values."""
         return any(
-            isinstance(leaf, ValueReads) for condition in self.conditions for leaf in leaves_of(condition)
+            isinstance(leaf, DecodedValueCondition)
+            for condition in self.conditions
+            for leaf in leaf_conditions(condition)
         )
 
     @cached_property
     def since(self) -> int | None:
         """Return the earliest timestamp that can match, in milliseconds since the epoch, or None."""
-        bounds = (c.since for c in self.conditions if isinstance(c, Within))
+        bounds = (c.since for c in self.conditions if isinstance(c, InTimeRange))
         return max((bound for bound in bounds if bound is not None), default=None)
 
     @cached_property
     def until(self) -> int | None:
         """Return the exclusive upper bound on timestamps, in milliseconds since the epoch, or None."""
-        bounds = (c.until for c in self.conditions if isinstance(c, Within))
+        bounds = (c.until for c in self.conditions if isinstance(c, InTimeRange))
         return min((bound for bound in bounds if bound is not None), default=None)
 
     @property
@@ -131,7 +142,7 @@ class Filter:
     @cached_property
     def inspects_values(self) -> bool:
         """Return whether any condition inspects more than the key and the timestamp."""
-        return not all(isinstance(condition, OF_KEYS | Within) for condition in self.conditions)
+        return not all(isinstance(condition, KEY_CONDITIONS | InTimeRange) for condition in self.conditions)
 
     @property
     def matches_all(self) -> bool:
@@ -142,15 +153,15 @@ class Filter:
         """Return whether the filter includes this partition."""
         return self.partitions is None or partition in self.partitions
 
-    def holds(self, contents: Contents) -> bool:
+    def holds(self, contents: RecordContents) -> bool:
         """Return whether a record satisfies all conditions, ignoring its partition.
 
-        Raises `NotYet` if a schema is still loading, or if a regular expression is slow on a long value.
+        Raises `EvaluationPendingError` if a schema is still loading, or if a regular expression is slow on a long value.
         """
         try:
             return all(condition.holds(contents) for condition in self.conditions)
-        except TakesTooLong as slow:
-            raise NotYet(partial(_finish_slow_match, slow)) from None
+        except RegexTimeoutError as slow:
+            raise EvaluationPendingError(partial(_finish_slow_match, slow)) from None
 
     def matches(self, record: Record) -> bool:
         """Return whether a record is in an included partition and satisfies all conditions."""
@@ -162,10 +173,10 @@ class Filter:
         """
         return all(condition in self.conditions for condition in other.conditions)
 
-    def with_decoders(self, read: ReadJson, texts: Texts = NO_TEXTS) -> Filter:
+    def with_decoders(self, read: ReadJson, texts: TextDecoders = NO_TEXT_DECODERS) -> Filter:
         """Return a copy of the filter that decodes JSON values with `read`, and key and value text with `texts`."""
         return replace(
-            self, conditions=tuple(reading_by(condition, read, texts) for condition in self.conditions)
+            self, conditions=tuple(apply_decoders(condition, read, texts) for condition in self.conditions)
         )
 
     def intersect(self, other: Filter) -> Filter:
@@ -181,11 +192,11 @@ def _sort_needles(needles: Iterable[bytes]) -> tuple[bytes, ...]:
     return tuple(sorted(set(needles) - {b""}, key=lambda needle: (-len(needle), needle)))
 
 
-async def _finish_slow_match(slow: TakesTooLong) -> None:
-    """Finish a slow regular expression match in a thread. Raises `TakesTooLong` if that also times out."""
+async def _finish_slow_match(slow: RegexTimeoutError) -> None:
+    """Finish a slow regular expression match in a thread. Raises `RegexTimeoutError` if that also times out."""
     outcome = await daemon_thread.start(slow.retry_search, "slow expression")
     if isinstance(outcome, Exception):
         raise outcome
 
 
-EVERYTHING = Filter()
+MATCH_ALL = Filter()

@@ -10,7 +10,7 @@ _PARTITION_RANGE: Final = re.compile(r"(\d{1,9})\s*(?:-\s*(\d{1,9}))?")
 _MAX_PARTITIONS: Final = 1_000_000
 
 
-def compiled(pattern: str) -> re.Pattern[str]:
+def compile_regex(pattern: str) -> re.Pattern[str]:
     """Compile a regular expression. Raises ValueError with a user-facing message if it is invalid."""
     try:
         with warnings.catch_warnings(action="ignore", category=FutureWarning):
@@ -19,7 +19,7 @@ def compiled(pattern: str) -> re.Pattern[str]:
         raise ValueError(f"invalid regular expression {pattern!r}: {error}") from None
 
 
-def partitions_of(text: str) -> frozenset[int]:
+def parse_partition_list(text: str) -> frozenset[int]:
     """Parse a partition list such as `0,4-6`. Raises ValueError with a user-facing message if it is invalid."""
     partitions: set[int] = set()
     for part in text.split(","):

@@ -13,35 +13,42 @@ from enum import Enum, auto
 from typing import Final, NamedTuple
 
 from ktui.adapters.records.filters import conditions as c
-from ktui.adapters.records.filters.escaped import forms_of
+from ktui.adapters.records.filters.escaped import escaped_variants
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.filters.filter_operands import compiled, partitions_of
-from ktui.adapters.records.filters.filter_words import SIGN_FOLLOWS, Operand, Words
-from ktui.adapters.records.filters.traces import typed_id, written_forms
+from ktui.adapters.records.filters.filter_operands import compile_regex, parse_partition_list
+from ktui.adapters.records.filters.filter_words import OPERATOR_FOLLOWS, FilterScanner, Operand
+from ktui.adapters.records.filters.traces import parse_trace_id, trace_id_encodings
 from ktui.adapters.records.keys import KeyFormat, key_bytes
-from ktui.adapters.records.typed_times import moment_ms
+from ktui.adapters.records.typed_times import parse_record_time_ms
 from ktui.adapters.typed.json_field_text import (
     NAME,
     QUOTED,
-    literal_of_word,
-    path_at,
-    unquoted,
-    unquoted_json,
+    parse_bare_literal,
+    parse_field_path,
+    unquote,
+    unquote_json,
 )
-from ktui.adapters.typed.json_fields import Anywhere, Compare, Exists, Expression, FieldPath, Matches
+from ktui.adapters.typed.json_fields import (
+    Expression,
+    FieldComparison,
+    FieldExists,
+    FieldPath,
+    FieldRegexMatch,
+    RecursiveStep,
+)
 
 _FIELD: Final = re.compile(
     r"(?i:(?P<name>key(?::(?P<form>\w+))?|value|partition|time|headers?\.(?P<header>[^\s=~^*!<>()]+)))"
-    + SIGN_FOLLOWS
+    + OPERATOR_FOLLOWS
 )
 _HEADER: Final = re.compile(r"(?i:headers?)\.([^\s=~^*!<>()]+)(?=[\s)]|$)")
-_TRACE: Final = re.compile(r"(?i:trace:id)" + SIGN_FOLLOWS)
+_TRACE: Final = re.compile(r"(?i:trace:id)" + OPERATOR_FOLLOWS)
 _TOMBSTONE: Final = re.compile(r"(?i:tombstone)(?=[\s)]|&&|\|\||$)")
 _PATH: Final = re.compile(r"[.\[]|\$[.\[]")
 _BARE_PATH: Final = re.compile(
-    rf"""(?![\d-]){NAME}(?:\.{NAME}|\.(?:{QUOTED})|\[(?:[^\]"']|{QUOTED})*\])*""" + SIGN_FOLLOWS
+    rf"""(?![\d-]){NAME}(?:\.{NAME}|\.(?:{QUOTED})|\[(?:[^\]"']|{QUOTED})*\])*""" + OPERATOR_FOLLOWS
 )
-_QUOTED_NAME: Final = re.compile(rf"({QUOTED}){SIGN_FOLLOWS}")
+_QUOTED_NAME: Final = re.compile(rf"({QUOTED}){OPERATOR_FOLLOWS}")
 _JSON_PAIR: Final = re.compile(rf"""({QUOTED})\s*:\s*({QUOTED}|[^\s,)"'{{}}\[\]]+)\s*,?""")
 _PARTITIONS: Final = re.compile(r"\d+(?:\s*[,-]\s*\d+)*(?![^\s)])")
 _ZONE: Final = re.compile(r"(?!(?:and|or|not)$)[A-Za-z]{2,5}")
@@ -62,7 +69,7 @@ _RESERVED_NAME_HINTS: Final = {
 }
 
 
-class Now(NamedTuple):
+class TimeContext(NamedTuple):
     """The reference time for relative times, and the default time zone. A `zone` of None means the local zone."""
 
     at_ms: int
@@ -91,7 +98,7 @@ class Term(NamedTuple):
     kind: TermEnd = TermEnd.OTHER
 
 
-def term_at(words: Words, now: Now) -> Term:
+def parse_term(words: FilterScanner, now: TimeContext) -> Term:
     """Parse the next term of a filter. Raises ValueError with a user-facing message if it is invalid."""
     if (field := words.take(_FIELD)) is not None:
         return _parse_record_term(words, field, now)
@@ -100,7 +107,7 @@ def term_at(words: Words, now: Now) -> Term:
     if words.take(_TRACE) is not None:
         if words.read_operator() != "=":
             raise ValueError("trace:id only supports =, as in trace:id=4bf92f3577b34da6")
-        return _make_term(of_trace(_literal_text(words.read_operand("trace:id="))), TermEnd.OPERAND)
+        return _make_term(trace_condition(_literal_text(words.read_operand("trace:id="))), TermEnd.OPERAND)
     if words.take(_TOMBSTONE) is not None:
         return _make_term(c.ValueIs(None))
     if words.peek(_PATH) is not None:
@@ -108,22 +115,22 @@ def term_at(words: Words, now: Now) -> Term:
     if (bare := words.take(_BARE_PATH)) is not None:
         return _parse_field_term(words, _parse_bare_path(words, bare[0].strip()))
     if (name := words.take(_QUOTED_NAME)) is not None:
-        return _parse_field_term(words, FieldPath((unquoted_json(name[1]),)))
+        return _parse_field_term(words, FieldPath((unquote_json(name[1]),)))
     if (pair := words.take(_JSON_PAIR)) is not None:
         return _parse_json_pair(words, pair)
     quoted = words.read_quoted()
     if quoted is not None:
-        return _make_term(_substring_condition(c.AnyContains, unquoted(quoted)))
+        return _make_term(_substring_condition(c.AnyContains, unquote(quoted)))
     return _parse_search_word(words)
 
 
-def of_trace(text: str) -> c.Condition:
+def trace_condition(text: str) -> c.Condition:
     """Build a condition that matches a trace or correlation ID in any known header.
 
     Raises ValueError if the ID is invalid.
     """
-    trace_id = typed_id(text)
-    forms = tuple(c.HasTrace(trace_id, encoded) for encoded in written_forms(trace_id))
+    trace_id = parse_trace_id(text)
+    forms = tuple(c.HasTrace(trace_id, encoded) for encoded in trace_id_encodings(trace_id))
     return forms[0] if len(forms) == 1 else c.AnyOf(forms)
 
 
@@ -132,7 +139,7 @@ def _make_term(condition: c.Condition, kind: TermEnd = TermEnd.OTHER) -> Term:
     return Term(Filter((condition,)), kind)
 
 
-def _parse_search_word(scanner: Words) -> Term:
+def _parse_search_word(scanner: FilterScanner) -> Term:
     """Parse an unquoted word as search text. Raises ValueError if it looks like a mistyped condition."""
     start = scanner.position
     word = scanner.read_word()
@@ -146,7 +153,7 @@ def _parse_search_word(scanner: Words) -> Term:
     return _make_term(_substring_condition(c.AnyContains, word), TermEnd.WORD)
 
 
-def _parse_record_term(scanner: Words, field: re.Match[str], now: Now) -> Term:
+def _parse_record_term(scanner: FilterScanner, field: re.Match[str], now: TimeContext) -> Term:
     """Parse the operator and operand that follow `key`, `value`, `header.NAME`, `partition` or `time`."""
     operator, name = scanner.read_operator() or "", field["name"].lower()
     if name == "partition":
@@ -168,10 +175,10 @@ def _parse_record_term(scanner: Words, field: re.Match[str], now: Now) -> Term:
         condition = _value_condition(base_operator, operand)
     else:
         condition = _header_condition(field["header"], base_operator, operand)
-    return _make_term(c.Without(condition) if is_negated else condition, TermEnd.OPERAND)
+    return _make_term(c.Negation(condition) if is_negated else condition, TermEnd.OPERAND)
 
 
-def _check_exact_operand(scanner: Words, name: str, word: str) -> None:
+def _check_exact_operand(scanner: FilterScanner, name: str, word: str) -> None:
     """Raise ValueError if an unquoted operand of `=` has a wildcard or a trailing separator, or is itself a term."""
     if word[0] == "*" or word[-1] == "*":
         scanner.fail(
@@ -186,7 +193,7 @@ def _check_exact_operand(scanner: Words, name: str, word: str) -> None:
         scanner.fail(f'expected a value for {name} before {word}; use "" for an empty string')
 
 
-def _parse_partition_term(scanner: Words, operator: str) -> Term:
+def _parse_partition_term(scanner: FilterScanner, operator: str) -> Term:
     """Parse the list of a `partition=` term. Raises ValueError for any other operator."""
     if operator == "!=":
         raise ValueError("a partition list cannot be negated; list the partitions you want instead")
@@ -194,23 +201,25 @@ def _parse_partition_term(scanner: Words, operator: str) -> Term:
         raise ValueError("partition only supports =, as in partition=0,4-6")
     listed = scanner.take(_PARTITIONS)
     text = listed[0] if listed is not None else scanner.read_operand("partition=").text
-    return Term(Filter((), partitions_of(text)), TermEnd.NUMBER)
+    return Term(Filter((), parse_partition_list(text)), TermEnd.NUMBER)
 
 
-def _parse_time_condition(scanner: Words, operator: str, now: Now) -> c.Condition:
+def _parse_time_condition(scanner: FilterScanner, operator: str, now: TimeContext) -> c.Condition:
     """Parse the operand of a `time` comparison into a time range condition."""
     if operator not in (">=", ">", "<", "<="):
         raise ValueError("time only supports >=, >, < and <=, as in time>=-5m")
     quoted = scanner.read_quoted()
     at_ms = (
-        _parse_unquoted_time(scanner, operator, now) if quoted is None else moment_ms(unquoted(quoted), *now)
+        _parse_unquoted_time(scanner, operator, now)
+        if quoted is None
+        else parse_record_time_ms(unquote(quoted), *now)
     )
     if operator in (">", "<="):
         at_ms += 1
-    return c.Within(since=at_ms) if operator[0] == ">" else c.Within(until=at_ms)
+    return c.InTimeRange(since=at_ms) if operator[0] == ">" else c.InTimeRange(until=at_ms)
 
 
-def _parse_unquoted_time(scanner: Words, operator: str, now: Now) -> int:
+def _parse_unquoted_time(scanner: FilterScanner, operator: str, now: TimeContext) -> int:
     """Consume the longest run of words that forms a time, such as `2h ago`, and return it in epoch milliseconds."""
     tokens = [scanner.read_operand(f"time{operator}").text]
     ends = [scanner.position]
@@ -219,7 +228,7 @@ def _parse_unquoted_time(scanner: Words, operator: str, now: Now) -> int:
         ends.append(scanner.position)
     for count in range(len(tokens), 0, -1):
         try:
-            at_ms = moment_ms(" ".join(tokens[:count]), *now)
+            at_ms = parse_record_time_ms(" ".join(tokens[:count]), *now)
         except ValueError:
             is_zone = count > 1 and ":" in tokens[count - 2] and _ZONE.fullmatch(tokens[count - 1])
             if count == 1 or is_zone:
@@ -236,7 +245,7 @@ def _key_condition(operator: str, operand: Operand, form: str | None) -> c.Condi
         raise ValueError(f"unknown key format key:{form}; valid formats are {', '.join(KeyFormat)}")
     text = _literal_text(operand)
     if operator == "~":
-        return c.KeyMatches(compiled(text))
+        return c.KeyMatches(compile_regex(text))
     if operator == "=" and _is_null(operand) and form is None:
         return c.KeyIs(None)
     data = key_bytes(text, KeyFormat(form or KeyFormat.TEXT))
@@ -249,7 +258,7 @@ def _value_condition(operator: str, operand: Operand) -> c.Condition:
     """Build the condition for a `value` term."""
     text = _literal_text(operand)
     if operator == "~":
-        return c.ValueMatches(compiled(text))
+        return c.ValueMatches(compile_regex(text))
     if operator == "*=":
         return _substring_condition(c.ValueContains, text)
     return c.ValueIs(None if _is_null(operand) else _encode_utf8(text))
@@ -257,7 +266,7 @@ def _value_condition(operator: str, operand: Operand) -> c.Condition:
 
 def _substring_condition(condition: type[c.AnyContains | c.ValueContains], text: str) -> c.Condition:
     """Build a condition that matches the text or any of its JSON-escaped variants."""
-    forms = tuple(condition(_encode_utf8(variant)) for variant in forms_of(text))
+    forms = tuple(condition(_encode_utf8(variant)) for variant in escaped_variants(text))
     return forms[0] if len(forms) == 1 else c.AnyOf(forms)
 
 
@@ -265,7 +274,7 @@ def _header_condition(name: str, operator: str, operand: Operand) -> c.Condition
     """Build the condition for a `header.NAME` term that has an operator."""
     text = _literal_text(operand)
     if operator == "~":
-        return c.HeaderMatches(name, compiled(text))
+        return c.HeaderMatches(name, compile_regex(text))
     return (
         c.HeaderContains(name, _encode_utf8(text))
         if operator == "*="
@@ -273,21 +282,21 @@ def _header_condition(name: str, operator: str, operand: Operand) -> c.Condition
     )
 
 
-def _parse_path(scanner: Words, text: str) -> FieldPath:
+def _parse_path(scanner: FilterScanner, text: str) -> FieldPath:
     """Parse the JSON field path at the scanner's position and advance past it."""
     try:
-        path, scanner.position = path_at(text, scanner.position)
+        path, scanner.position = parse_field_path(text, scanner.position)
     except ValueError as error:
         scanner.fail(str(error))
     return path
 
 
-def _parse_bare_path(scanner: Words, text: str) -> FieldPath:
+def _parse_bare_path(scanner: FilterScanner, text: str) -> FieldPath:
     """Parse a value field path without a leading dot, such as `customer.name`.
 
     Raises ValueError with a hint if the name is reserved, such as `offset`.
     """
-    path, end = path_at(f".{text}", 0)
+    path, end = parse_field_path(f".{text}", 0)
     first, *rest = path.steps
     if end <= len(text):
         scanner.fail(f'invalid field path {text}; for a field with this name, write .["{text}"]')
@@ -299,50 +308,52 @@ def _parse_bare_path(scanner: Words, text: str) -> FieldPath:
     return path
 
 
-def _parse_field_term(scanner: Words, path: FieldPath) -> Term:
+def _parse_field_term(scanner: FilterScanner, path: FieldPath) -> Term:
     """Parse the operator and operand after a JSON field path. Without an operator, the field only has to exist."""
     operator = scanner.read_operator()
     if operator is None:
-        return _make_term(c.JsonHolds(Exists(path)), TermEnd.PATH)
+        return _make_term(c.JsonCondition(FieldExists(path)), TermEnd.PATH)
     base_operator = operator.removeprefix("!") if operator == "!~" else operator
     if base_operator in ("~", "*=", "^="):
         operand = scanner.read_operand(operator, is_pattern=base_operator == "~")
         text = (
-            unquoted(operand.text) if operand.is_quoted and base_operator == "~" else _unescaped_text(operand)
+            unquote(operand.text) if operand.is_quoted and base_operator == "~" else _unescaped_text(operand)
         )
         source = {"~": text, "*=": re.escape(text), "^=": rf"\A{re.escape(text)}"}[base_operator]
-        matches = Matches(path, compiled(source), is_opposite=operator == "!~")
-        return _make_term(c.JsonHolds(matches), TermEnd.OPERAND)
+        matches = FieldRegexMatch(path, compile_regex(source), is_opposite=operator == "!~")
+        return _make_term(c.JsonCondition(matches), TermEnd.OPERAND)
     start = scanner.position
     operand = scanner.read_operand(operator)
     expression, kind = _build_comparison(scanner, path, "==" if operator == "=" else operator, operand, start)
-    return _make_term(c.JsonHolds(expression), kind)
+    return _make_term(c.JsonCondition(expression), kind)
 
 
 def _build_comparison(
-    scanner: Words, path: FieldPath, operator: str, operand: Operand, start: int
+    scanner: FilterScanner, path: FieldPath, operator: str, operand: Operand, start: int
 ) -> tuple[Expression, TermEnd]:
     """Build the expression that compares a field with an operand, and return it with the kind of the operand."""
     if operand.is_quoted:
-        return Compare(path, operator, unquoted_json(operand.text)), TermEnd.OPERAND
+        return FieldComparison(path, operator, unquote_json(operand.text)), TermEnd.OPERAND
     try:
-        literal = literal_of_word(operand.text, is_ordered=operator[0] in "<>")
+        literal = parse_bare_literal(operand.text, is_ordered=operator[0] in "<>")
     except ValueError as error:
         scanner.position = start
         scanner.fail(str(error))
-    return Compare(path, operator, literal), TermEnd.TEXT if isinstance(literal, str) else TermEnd.NUMBER
+    return FieldComparison(path, operator, literal), TermEnd.TEXT if isinstance(
+        literal, str
+    ) else TermEnd.NUMBER
 
 
-def _parse_json_pair(scanner: Words, pair: re.Match[str]) -> Term:
+def _parse_json_pair(scanner: FilterScanner, pair: re.Match[str]) -> Term:
     """Parse a pasted JSON pair such as `"status": "failed"` into a term that matches at any depth of the value."""
     try:
         literal = (
-            unquoted_json(pair[2]) if pair[2][0] in "\"'" else literal_of_word(pair[2], is_ordered=False)
+            unquote_json(pair[2]) if pair[2][0] in "\"'" else parse_bare_literal(pair[2], is_ordered=False)
         )
     except ValueError as error:
         scanner.fail(str(error))
-    name = Anywhere(unquoted_json(pair[1]))
-    return _make_term(c.JsonHolds(Compare(FieldPath((name,)), "==", literal)), TermEnd.OPERAND)
+    name = RecursiveStep(unquote_json(pair[1]))
+    return _make_term(c.JsonCondition(FieldComparison(FieldPath((name,)), "==", literal)), TermEnd.OPERAND)
 
 
 def _is_null(operand: Operand) -> bool:
@@ -352,12 +363,12 @@ def _is_null(operand: Operand) -> bool:
 
 def _literal_text(operand: Operand) -> str:
     """Return the text of an operand without its quotes, and without interpreting JSON escapes."""
-    return unquoted(operand.text) if operand.is_quoted else operand.text
+    return unquote(operand.text) if operand.is_quoted else operand.text
 
 
 def _unescaped_text(operand: Operand) -> str:
     """Return the text of an operand, interpreting JSON escapes if it is quoted."""
-    return unquoted_json(operand.text) if operand.is_quoted else operand.text
+    return unquote_json(operand.text) if operand.is_quoted else operand.text
 
 
 def _encode_utf8(text: str) -> bytes:

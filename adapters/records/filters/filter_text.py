@@ -32,12 +32,12 @@ from datetime import UTC, tzinfo
 from typing import Final
 
 from ktui.adapters.records.filters import conditions as c
-from ktui.adapters.records.filters.filter import EVERYTHING, Filter
-from ktui.adapters.records.filters.filter_operands import compiled, partitions_of
-from ktui.adapters.records.filters.filter_terms import Now, TermEnd, term_at
-from ktui.adapters.records.filters.filter_words import Words
+from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
+from ktui.adapters.records.filters.filter_operands import compile_regex, parse_partition_list
+from ktui.adapters.records.filters.filter_terms import TermEnd, TimeContext, parse_term
+from ktui.adapters.records.filters.filter_words import FilterScanner
 
-__all__ = ["compiled", "parse_filter", "partitions_of"]
+__all__ = ["compile_regex", "parse_filter", "parse_partition_list"]
 
 _END_OF_KEYWORD: Final = r"""(?=[\s(!.\[$"']|$)"""
 _AND: Final = re.compile(rf"(?i)and{_END_OF_KEYWORD}|&&")
@@ -54,7 +54,7 @@ def parse_filter(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Filter:
 
     Relative times such as `-5m` count from `now_ms`, and times without a zone are in `zone`.
     """
-    result = _FilterParser(text, Now(now_ms, zone)).parse_all()
+    result = _FilterParser(text, TimeContext(now_ms, zone)).parse_all()
     if result.contradiction is not None:
         raise ValueError(result.contradiction)
     return Filter(result.conditions, result.partitions, text.strip())
@@ -63,8 +63,8 @@ def parse_filter(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Filter:
 class _FilterParser:
     """A recursive descent parser for the filter language."""
 
-    def __init__(self, text: str, now: Now) -> None:
-        self._scanner = Words(text)
+    def __init__(self, text: str, now: TimeContext) -> None:
+        self._scanner = FilterScanner(text)
         self._now = now
         self._depth = 0
         self._connective = ""
@@ -73,7 +73,7 @@ class _FilterParser:
 
     def parse_all(self) -> Filter:
         """Parse space-separated expressions up to the end of the text or group, and require all of them."""
-        result = EVERYTHING
+        result = MATCH_ALL
         while not self._scanner.is_at_end():
             result = result.intersect(self._parse_or())
         return result
@@ -124,7 +124,7 @@ class _FilterParser:
         if not scanner.take(_CLOSE):
             scanner.fail("missing closing parenthesis")
         scanner.depth -= 1
-        if result is EVERYTHING:
+        if result is MATCH_ALL:
             scanner.fail("empty parentheses")
         self._connective, self._previous_end = "", TermEnd.OTHER
         return result
@@ -136,7 +136,7 @@ class _FilterParser:
             if scanner.peek(pattern):
                 scanner.fail(f'expected a condition before "{word}"')
         start = scanner.position
-        term = term_at(scanner, self._now)
+        term = parse_term(scanner, self._now)
         scanner.check_end()
         if term.kind is TermEnd.WORD:
             self._check_word(scanner.text[start : scanner.position].strip())
@@ -181,4 +181,4 @@ def _negate(part: Filter) -> Filter:
     """Return the negation of a filter. Raises ValueError if it has a partition list."""
     if part.partitions is not None:
         raise ValueError("a partition list cannot be negated; list the partitions you want instead")
-    return Filter((c.Without(_to_condition(part)),))
+    return Filter((c.Negation(_to_condition(part)),))

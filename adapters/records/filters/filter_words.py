@@ -10,8 +10,8 @@ from ktui.adapters.typed.json_field_text import QUOTED
 from ktui.aliases import method_aliases
 
 _OPERATOR_PATTERN: Final = r"==|=~|!=|!~|<>|<=|>=|\^=|\*=|=|<|>|~"
-SIGN: Final = re.compile(_OPERATOR_PATTERN)
-SIGN_FOLLOWS: Final = rf"\s*(?={_OPERATOR_PATTERN})"
+OPERATOR: Final = re.compile(_OPERATOR_PATTERN)
+OPERATOR_FOLLOWS: Final = rf"\s*(?={_OPERATOR_PATTERN})"
 _OPERATOR_ALIASES: Final = {"==": "=", "=~": "~", "<>": "!="}
 _QUOTED: Final = re.compile(QUOTED)
 _END_OF_TERM: Final = re.compile(r"\s|\)|&&|\|\||$")
@@ -36,7 +36,7 @@ class Operand(NamedTuple):
     skip_blanks="skip_whitespace",
     word="read_word",
 )
-class Words:
+class FilterScanner:
     """A cursor over filter text. The methods that read a token skip leading whitespace."""
 
     def __init__(self, text: str) -> None:
@@ -68,7 +68,7 @@ class Words:
 
     def read_operator(self) -> str | None:
         """Consume a comparison operator and return its canonical form, or None if there is none."""
-        match = self.take(SIGN)
+        match = self.take(OPERATOR)
         return None if match is None else _OPERATOR_ALIASES.get(match[0], match[0])
 
     def read_quoted(self) -> str | None:

@@ -10,7 +10,7 @@ _OPTIONAL: Final = frozenset("*?{")
 _PLAIN_ESCAPES: Final = frozenset(".^$*+?{}[]\\|()/-_:,;=@#%&~\"' <>!")
 
 
-def literal_of(pattern: str) -> str:
+def required_literal(pattern: str) -> str:
     """Return the longest text that every match of the pattern must contain, or an empty string.
 
     The result is conservative: only plain characters outside groups count, and none count if the pattern has

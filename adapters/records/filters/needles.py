@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui.adapters.records.filters.literal import literal_of
+from ktui.adapters.records.filters.literal import required_literal
 from ktui.adapters.records.filters.native_search import is_surely_absent
 
 _MIN_NEEDLE_BYTES: Final = 3
@@ -14,7 +14,7 @@ _LONG_NEEDLE_BYTES: Final = 64
 """The needle length from which `rfind` can be slow on data that resembles the needle."""
 
 
-def last_in(data: bytes, needle: bytes, start: int, end: int) -> int:
+def find_last(data: bytes, needle: bytes, start: int, end: int) -> int:
     """Return the index of the last occurrence of a needle in a range, or -1.
 
     Python searches backwards in half the time that it searches forwards.
@@ -26,15 +26,15 @@ def last_in(data: bytes, needle: bytes, start: int, end: int) -> int:
     return data.rfind(needle, start, end)
 
 
-def needles_of(pattern: re.Pattern[str]) -> tuple[bytes, ...]:
+def regex_needles(pattern: re.Pattern[str]) -> tuple[bytes, ...]:
     """Return the longest required literal of a regular expression as a needle, or nothing if it is too short."""
     if pattern.flags & re.IGNORECASE or pattern.flags & re.VERBOSE:
         return ()
-    literal = literal_of(pattern.pattern).encode("utf-8", "surrogateescape")
+    literal = required_literal(pattern.pattern).encode("utf-8", "surrogateescape")
     return (literal,) if len(literal) >= _MIN_NEEDLE_BYTES else ()
 
 
-def zigzag(length: int) -> bytes:
+def encode_length(length: int) -> bytes:
     """Encode a length as a zigzag varint, as in Kafka's record format."""
     value, parts = length << 1, bytearray()
     while value > 0x7F:

@@ -37,7 +37,7 @@ class Trace(NamedTuple):
     """The ID as text. Sixteen binary bytes are formatted as a UUID, and other binary values as `0x…`."""
 
 
-def traces_of(headers: Iterable[tuple[str, bytes | None]]) -> Iterator[Trace]:
+def extract_traces(headers: Iterable[tuple[str, bytes | None]]) -> Iterator[Trace]:
     """Yield the trace and correlation IDs in a record's headers. An all-zero trace ID means no trace and is skipped."""
     for name, value in headers:
         folded = name.lower()
@@ -53,7 +53,7 @@ def traces_of(headers: Iterable[tuple[str, bytes | None]]) -> Iterator[Trace]:
             yield Trace(name, id)
 
 
-def typed_id(text: str) -> str:
+def parse_trace_id(text: str) -> str:
     """Return the ID in user input, which may be a whole header. Raises ValueError if it is empty or all zeros."""
     if not _unquote(text.strip()).strip().strip("0"):
         raise ValueError(f"{text!r} is not a valid trace ID")
@@ -84,12 +84,12 @@ def _unquote(text: str) -> str:
         return text
 
 
-def is_same(one: str, other: str) -> bool:
+def is_same_trace_id(one: str, other: str) -> bool:
     """Return whether two IDs are equal, ignoring the case and leading zeros of hexadecimal IDs."""
     return _normalize_id(one) == _normalize_id(other)
 
 
-def written_forms(id: str) -> tuple[bytes, ...]:
+def trace_id_encodings(id: str) -> tuple[bytes, ...]:
     """Return the byte strings that a header may use for this ID, for searching before records are decoded."""
     if _BYTES.fullmatch(id):
         return id.encode(), bytes.fromhex(id[2:])

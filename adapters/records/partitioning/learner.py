@@ -8,9 +8,9 @@ from math import log2
 from typing import Final, NamedTuple
 
 from ktui.adapters.common.schema_ids import has_schema_prefix
-from ktui.adapters.records.keys import is_text
-from ktui.adapters.records.partitioning.partitioners import PARTITIONERS, partition_of
-from ktui.adapters.records.tail_view import Evidence
+from ktui.adapters.records.keys import is_text_key
+from ktui.adapters.records.partitioning.partitioners import PARTITIONERS, partition_for_key
+from ktui.adapters.records.tail_view import PartitionerEvidence
 from ktui.aliases import method_aliases
 
 _LIBRDKAFKA: Final = "crc32"
@@ -36,7 +36,7 @@ _MAX_COUNTED_KEYS: Final = 64
 """More distinct keys than this add no useful certainty."""
 
 
-class Fit(NamedTuple):
+class PartitionerFit(NamedTuple):
     """A partitioner that no sample contradicts."""
 
     partitioner: str
@@ -44,7 +44,7 @@ class Fit(NamedTuple):
     """False if there are so few samples that it may fit by chance."""
 
 
-class EarlierCount:
+class PartitionGrowthDetector:
     """A detector that finds an earlier, smaller partition count that explains every misplaced key."""
 
     def __init__(self, partitioner: str, count: int) -> None:
@@ -84,7 +84,7 @@ class EarlierCount:
 
 
 @method_aliases(hear="observe", looks="claim_samples")
-class Learner:
+class PartitionerLearner:
     """A learner that infers the partitioner of a topic from keys and the partitions they were found in.
 
     The partition count is fixed.
@@ -133,7 +133,9 @@ class Learner:
 
     def _eliminate_partitioners(self, partition: int, key: bytes) -> None:
         """Drop the candidate partitioners that would put this key in another partition."""
-        self._viable = [name for name in self._viable if partition_of(name, key, self.count) == partition]
+        self._viable = [
+            name for name in self._viable if partition_for_key(name, key, self.count) == partition
+        ]
 
     @property
     def is_contradicted(self) -> bool:
@@ -142,12 +144,12 @@ class Learner:
         """
         return not self._viable or self.knows_schemas
 
-    def evidence(self, key: bytes) -> Evidence:
+    def evidence(self, key: bytes) -> PartitionerEvidence:
         """Return the predicted partition of a key, or the reason why all partitions must be read."""
-        base = Evidence(samples=self.samples, keys=self.keys)
+        base = PartitionerEvidence(samples=self.samples, keys=self.keys)
         if self.count == 1:
             return base
-        if self.knows_schemas and is_text(key):
+        if self.knows_schemas and is_text_key(key):
             return self._inconclusive(base, "keys use a schema, so the key's partition is unknown")
         if not self._viable:
             return self._inconclusive(base, self._explain_mismatch())
@@ -158,43 +160,43 @@ class Learner:
             return self._inconclusive(
                 base, f"too few keys to identify the partitioner ({key_count} in {self.samples} samples)"
             )
-        partitions = {partition_of(name, key, self.count) for name in self._viable}
+        partitions = {partition_for_key(name, key, self.count) for name in self._viable}
         if len(partitions) > 1:
             names = " and ".join(self._viable[:2])
             return self._inconclusive(
                 base, f"{names} both match the samples but map this key to different partitions"
             )
-        return Evidence(self._viable[0], self.samples, self.keys, partitions.pop())
+        return PartitionerEvidence(self._viable[0], self.samples, self.keys, partitions.pop())
 
-    def best_fit(self) -> Fit | None:
+    def best_fit(self) -> PartitionerFit | None:
         """Return the partitioner that best explains every sample, with today's partition count or one earlier count.
 
         Return None if the samples contradict every known partitioner.
         """
         if self._viable:
-            return Fit(self._viable[0], self._has_enough_keys())
+            return PartitionerFit(self._viable[0], self._has_enough_keys())
         evidence = {name: bits for name in PARTITIONERS if (bits := self._bits_if_grown(name)) is not None}
         if not evidence:
             return None
         best = max(evidence, key=evidence.__getitem__)
-        return Fit(best, evidence[best] >= log2(_MIN_ODDS))
+        return PartitionerFit(best, evidence[best] >= log2(_MIN_ODDS))
 
     def _bits_if_grown(self, name: str) -> float | None:
         """Return the bits of evidence for this partitioner in a topic that grew once; None if it is contradicted."""
-        growth = EarlierCount(name, self.count)
+        growth = PartitionGrowthDetector(name, self.count)
         for partition, key in self._pairs:
             if growth.observe(partition, key) and growth.is_ruled_out:
                 return None
         earlier = growth.candidate or self.count
-        if all(partition_of(name, key, earlier) == partition for partition, key in self._pairs):
+        if all(partition_for_key(name, key, earlier) == partition for partition, key in self._pairs):
             return self.keys * log2(earlier)
         # A key in one of the old partitions had two chances to fit.
         chances = (1 / self.count + (partition < earlier) / earlier for partition, _ in self._pairs)
         return sum(-log2(min(1.0, chance)) for chance in chances)
 
-    def _inconclusive(self, base: Evidence, reason: str) -> Evidence:
+    def _inconclusive(self, base: PartitionerEvidence, reason: str) -> PartitionerEvidence:
         """Return evidence that predicts no partition, with the reason."""
-        return Evidence(None, base.samples, base.keys, None, reason)
+        return PartitionerEvidence(None, base.samples, base.keys, None, reason)
 
     def _has_enough_keys(self) -> bool:
         """Return whether enough distinct keys were sampled to rule out a match by chance."""
@@ -210,7 +212,7 @@ class Learner:
 def _explain_mismatch(pairs: list[tuple[int, bytes]], count: int) -> str:
     """Describe how well the closest partitioner fits the samples, and the likely cause of the misplaced keys."""
     best = max(PARTITIONERS, key=lambda name: _count_matches(name, pairs[:_KEYS_TO_COMPARE], count))
-    growth = EarlierCount(best, count)
+    growth = PartitionGrowthDetector(best, count)
     misplaced = sum(growth.observe(partition, key) for partition, key in pairs)
     matching = len(pairs) - misplaced
     if matching * 2 < len(pairs):
@@ -224,4 +226,4 @@ def _explain_mismatch(pairs: list[tuple[int, bytes]], count: int) -> str:
 
 def _count_matches(name: str, pairs: list[tuple[int, bytes]], count: int) -> int:
     """Count the samples that the named partitioner puts in the partition where they were found."""
-    return sum(partition_of(name, key, count) == partition for partition, key in pairs)
+    return sum(partition_for_key(name, key, count) == partition for partition, key in pairs)

@@ -13,7 +13,7 @@ from typing import Final
 from zlib import crc32
 
 Hash = Callable[[bytes], int]
-Choose = Callable[[int, int], int]
+HashToPartition = Callable[[int, int], int]
 """A function that maps an unsigned 32-bit hash and a partition count to a partition."""
 
 _MASK: Final = 0xFFFFFFFF
@@ -63,7 +63,7 @@ def fnv1a(key: bytes) -> int:
     return state
 
 
-def java_string(key: bytes) -> int:
+def java_string_hash(key: bytes) -> int:
     """Return Java's `String.hashCode` of an ASCII key, unsigned."""
     state = 0
     for byte in key:
@@ -71,7 +71,7 @@ def java_string(key: bytes) -> int:
     return state
 
 
-def java_bytes(key: bytes) -> int:
+def java_bytes_hash(key: bytes) -> int:
     """Return Java's `Arrays.hashCode` of a byte array, unsigned."""
     state = 1
     for byte in key:
@@ -107,7 +107,7 @@ def _absolute_modulo(value: int, count: int) -> int:
     return abs(_to_signed(value)) % count
 
 
-PARTITIONERS: Final[Mapping[str, tuple[Hash, Choose]]] = {
+PARTITIONERS: Final[Mapping[str, tuple[Hash, HashToPartition]]] = {
     "murmur2": (murmur2, _masked_modulo),
     "crc32": (crc32, _unsigned_modulo),
     "fnv1a": (fnv1a, _absolute_modulo),
@@ -118,15 +118,15 @@ PARTITIONERS: Final[Mapping[str, tuple[Hash, Choose]]] = {
     "murmur2-unsigned": (murmur2, _unsigned_modulo),
     "crc32-absolute": (crc32, _absolute_modulo),
     "crc32-masked": (crc32, _masked_modulo),
-    "java-string": (java_string, _absolute_modulo),
-    "java-string-masked": (java_string, _masked_modulo),
-    "java-bytes": (java_bytes, _absolute_modulo),
-    "java-bytes-masked": (java_bytes, _masked_modulo),
+    "java-string": (java_string_hash, _absolute_modulo),
+    "java-string-masked": (java_string_hash, _masked_modulo),
+    "java-bytes": (java_bytes_hash, _absolute_modulo),
+    "java-bytes-masked": (java_bytes_hash, _masked_modulo),
 }
 """The known partitioners by name, most common first. If several fit the samples, the first is reported."""
 
 
-def partition_of(name: str, key: bytes, count: int) -> int:
+def partition_for_key(name: str, key: bytes, count: int) -> int:
     """Return the partition that the named partitioner assigns to a key among `count` partitions."""
     hash_key, choose = PARTITIONERS[name]
     return choose(hash_key(key), count)

@@ -19,7 +19,7 @@ _RATE_WINDOW_S: Final = 3.0
 _SAMPLE_INTERVAL_S: Final = 0.2
 
 
-def keep_memory() -> None:
+def prime_allocator() -> None:
     """Allocate and free a large block, so that the memory for decompressing one batch is reused for the next.
 
     glibc returns such buffers to the system and faults them in again page by page, until it has seen a larger
@@ -28,7 +28,7 @@ def keep_memory() -> None:
     bytes(_LARGER_THAN_BATCHES)
 
 
-class Budget:
+class BandwidthLimiter:
     """A token bucket that limits the bytes per second fetched by all readers of one tail."""
 
     def __init__(self, bytes_per_s: int | None) -> None:
@@ -85,7 +85,7 @@ class Budget:
         self._refilled_at = now
 
 
-class PaceMeter:
+class ThroughputMeter:
     """A meter for the growth rate of a counter over the last three seconds."""
 
     def __init__(self) -> None:

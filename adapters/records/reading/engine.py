@@ -14,27 +14,27 @@ from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConfigError,
-    NotSupported,
+    NotSupportedError,
     RequestError,
-    WrongCluster,
+    WrongClusterError,
 )
-from ktui.adapters.records.partitioning.learner import Learner
-from ktui.adapters.records.reading.budget import keep_memory
-from ktui.adapters.records.reading.handing_on import hand_on
-from ktui.adapters.records.reading.lookup import Lookup
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.reading.budget import prime_allocator
+from ktui.adapters.records.reading.handing_on import deliver_records
+from ktui.adapters.records.reading.lookup import TopicLookup
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
-from ktui.adapters.records.reading.placing import place, put_in_range
-from ktui.adapters.records.reading.reaching import count_back
-from ktui.adapters.records.reading.reader import ANSWER_S, BrokerReader
+from ktui.adapters.records.reading.placing import assign_start_offsets, reset_out_of_range
+from ktui.adapters.records.reading.reaching import adjust_starts_for_gaps
+from ktui.adapters.records.reading.reader import FETCH_TIMEOUT_S, BrokerReader
 from ktui.adapters.records.reading.run import TailContext
-from ktui.adapters.records.reading.sampling import Sampling
+from ktui.adapters.records.reading.sampling import KeySampler
 from ktui.adapters.records.running_tail import OnView
 from ktui.adapters.records.tail_view import StopReason, TailSnapshot, TailState
 from ktui.aliases import method_aliases
 
 log = logging.getLogger(__name__)
 
-VIEW_S: Final = 0.05
+PUBLISH_INTERVAL_S: Final = 0.05
 _METADATA_INTERVAL_S: Final = 5.0
 """The interval between metadata refreshes while all partitions are healthy."""
 _METADATA_RETRY_S: Final = 0.25
@@ -50,17 +50,17 @@ stale metadata.
 
 
 @method_aliases(begin_again="reset", name_state="update_state", tell_after_end="publish_if_stopped")
-class Engine:
+class TailEngine:
     """The coordinator that runs the tail of one topic on one event loop.
 
     `run` returns when the tail has ended, and never leaves a task behind.
     """
 
     def __init__(
-        self, run: TailContext, pool: BrokerPool, lookup: Lookup, on_view: OnView | None = None
+        self, run: TailContext, pool: BrokerPool, lookup: TopicLookup, on_view: OnView | None = None
     ) -> None:
         self.state = run
-        self.view: TailSnapshot = run_view_of(run)
+        self.view: TailSnapshot = initial_snapshot(run)
         self._pool = pool
         self._lookup = lookup
         self._on_view = on_view
@@ -72,7 +72,7 @@ class Engine:
     async def run(self) -> None:
         """Read, deliver records and publish snapshots until the tail ends or is cancelled."""
         publishing = asyncio.create_task(self._publish_periodically())
-        delivery = asyncio.create_task(hand_on(self.state))
+        delivery = asyncio.create_task(deliver_records(self.state))
         try:
             await self.read()
         finally:
@@ -83,7 +83,7 @@ class Engine:
 
     async def read(self) -> None:
         """Read until the tail ends, leaving record delivery and snapshots to the caller."""
-        keep_memory()
+        prime_allocator()
         try:
             await self._coordinate()
         except AdapterError as error:
@@ -103,7 +103,7 @@ class Engine:
                 self.state.finish(StopReason.INTERRUPT, "Reading was stopped.")
             self.state.found.set()
 
-    def reset(self, pool: BrokerPool, lookup: Lookup) -> None:
+    def reset(self, pool: BrokerPool, lookup: TopicLookup) -> None:
         """Reset an ended engine so that it can run again over new connections."""
         self._pool, self._lookup = pool, lookup
         self._readers.clear()
@@ -117,9 +117,9 @@ class Engine:
             context.wake.clear()
             await self._refresh_metadata()
             if context.stopped is None:
-                await place(context, self._lookup)
-                await put_in_range(context, self._lookup)
-                await count_back(context, self._pool)
+                await assign_start_offsets(context, self._lookup)
+                await reset_out_of_range(context, self._lookup)
+                await adjust_starts_for_gaps(context, self._pool)
             if context.stopped is None and self._needs_sampling():
                 await self._learn_partitioner()
             context.select_partitions()
@@ -159,7 +159,7 @@ class Engine:
             return
         try:
             topic = await self._lookup.find()
-        except (AuthorizationError, NotSupported, WrongCluster) as error:
+        except (AuthorizationError, NotSupportedError, WrongClusterError) as error:
             context.fail(error)
             return
         except AdapterError as error:
@@ -186,7 +186,7 @@ class Engine:
         if context.cursors:
             context.finish(StopReason.DELETED, f"Topic {context.spec.topic} was deleted.")
         else:
-            context.fail(no_such_topic(context.spec.topic))
+            context.fail(unknown_topic_error(context.spec.topic))
 
     def _apply_metadata(self, topic: TopicDescription) -> None:
         """Update the partition cursors from topic metadata.
@@ -248,11 +248,11 @@ class Engine:
     async def _learn_partitioner(self) -> None:
         """Sample keys to infer the partitioner, and update the predicted partition of the search key."""
         context = self.state
-        context.learner = Learner(len(context.cursors))
+        context.learner = PartitionerLearner(len(context.cursors))
         if len(context.cursors) > 1 and not context.spec.reads_all_partitions:
             context.state = TailState.SAMPLING
             context.is_dirty = True
-            await Sampling(context, self._pool, context.learner).sample()
+            await KeySampler(context, self._pool, context.learner).sample()
         context.update_evidence()
 
     def _update_readers(self) -> None:
@@ -277,7 +277,7 @@ class Engine:
                 and node not in self._readers
                 and _is_ready_to_fetch(cursor, now, is_full=context.order.is_full(cursor.partition))
             ):
-                link = self._pool.link(node, Lane.TAIL, timeout_s=ANSWER_S)
+                link = self._pool.link(node, Lane.TAIL, timeout_s=FETCH_TIMEOUT_S)
                 reader = BrokerReader(context, node, link, self._lookup)
                 task = asyncio.create_task(reader.read(), name=f"tail of broker {node}")
                 self._readers[node] = reader, task
@@ -291,7 +291,7 @@ class Engine:
         selected = [cursor for cursor in context.cursors.values() if cursor.is_read]
         remaining = [cursor for cursor in selected if not cursor.is_done or cursor.pending_from is not None]
         if not remaining and not context.is_delivering:
-            context.finish(StopReason.END, how_it_ended(context.damaged, context.counts().held_back))
+            context.finish(StopReason.END, completion_message(context.damaged, context.counts().held_back))
         elif remaining and all(cursor.is_truncated or self._is_blocked(cursor) for cursor in remaining):
             self._idle_since = now if self._idle_since is None else self._idle_since
             if now - self._idle_since > _GIVE_UP_AFTER_S:
@@ -309,7 +309,7 @@ class Engine:
                 )
                 cursor.stop = cursor.position
         if unread := [cursor for cursor in remaining if not cursor.is_done]:
-            self.state.fail(UnreadablePartitions(unread))
+            self.state.fail(UnreadablePartitionsError(unread))
         self.state.wake.set()
 
     def update_state(self) -> None:
@@ -335,7 +335,7 @@ class Engine:
             if self.state.is_dirty or has_throughput:
                 self.update_state()
                 self._publish_snapshot()
-            await asyncio.sleep(VIEW_S)
+            await asyncio.sleep(PUBLISH_INTERVAL_S)
 
     def _publish_snapshot(self) -> None:
         """Take a snapshot of the tail and pass it to the listener."""
@@ -355,7 +355,7 @@ class Engine:
             reader.abandon()
 
 
-def how_it_ended(unreadable: int, held_back: int = 0) -> str:
+def completion_message(unreadable: int, held_back: int = 0) -> str:
     """Return the message for a tail that reached its end, mentioning unreadable batches and held-back records."""
     batches = "1 batch" if unreadable == 1 else f"{unreadable:,} batches"
     if held_back:
@@ -366,7 +366,7 @@ def how_it_ended(unreadable: int, held_back: int = 0) -> str:
     return f"Reached the end, but {batches} could not be read."
 
 
-def no_such_topic(name: str) -> RequestError:
+def unknown_topic_error(name: str) -> RequestError:
     """Build the error for a topic that does not exist or that the principal may not describe."""
     code = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     return RequestError(
@@ -374,7 +374,7 @@ def no_such_topic(name: str) -> RequestError:
     )
 
 
-class UnreadablePartitions(AdapterError):
+class UnreadablePartitionsError(AdapterError):
     """Some partitions could not be read to the end."""
 
     def __init__(self, cursors: list[PartitionCursor]) -> None:
@@ -384,7 +384,7 @@ class UnreadablePartitions(AdapterError):
         super().__init__(f"Partition {first.partition}{more} could not be read to the end: {reason}.")
 
 
-def run_view_of(run: TailContext) -> TailSnapshot:
+def initial_snapshot(run: TailContext) -> TailSnapshot:
     """Return the snapshot of a tail that has not read anything yet."""
     return TailSnapshot(spec=run.spec)
 

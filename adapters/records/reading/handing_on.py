@@ -8,10 +8,10 @@ import asyncio
 from collections.abc import Sequence
 from typing import Final
 
-from ktui.adapters.common.steps import StepPace
-from ktui.adapters.records.reading.partition_cursor import SILENT_S, named
+from ktui.adapters.common.steps import StepTimer
+from ktui.adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, format_partitions
 from ktui.adapters.records.reading.run import TailContext
-from ktui.adapters.records.reading.time_order import next_of
+from ktui.adapters.records.reading.time_order import merge_ready_records
 
 _CHUNK_RECORDS: Final = 1_000
 """The maximum number of records per delivery."""
@@ -21,18 +21,18 @@ _YIELD_S: Final = 0.001
 """The pause that lets the UI thread run, as in the readers."""
 
 
-async def hand_on(run: TailContext, topics: Sequence[TailContext] = ()) -> None:
+async def deliver_records(run: TailContext, topics: Sequence[TailContext] = ()) -> None:
     """Deliver matched records in timestamp order until the tail has ended and none are left.
 
     `topics` holds the context of each topic if the tail reads several.
     """
-    pace, parts = StepPace(), topics or (run,)
+    pace, parts = StepTimer(), topics or (run,)
     while True:
         run.found.clear()
         buffering = [(part, part.order.has_full) for part in parts if len(part.order)]
         is_starting = any(not part.cursors and part.stopped is None for part in topics)
         orders = [(part.order, _awaited_partitions(part, is_in_the_way=bool(buffering))) for part in parts]
-        records = None if is_starting else next_of(orders)
+        records = None if is_starting else merge_ready_records(orders)
         if records is None:
             if run.stopped is not None and not buffering:
                 return
@@ -59,7 +59,7 @@ def _awaited_partitions(context: TailContext, *, is_in_the_way: bool) -> list[in
     if is_in_the_way:
         silent = [partition for partition, cursor in context.cursors.items() if cursor.is_stalled(now)]
         if silent:
-            context.note_once(left_out(sorted(silent), context.patience_s))
+            context.note_once(silent_partitions_message(sorted(silent), context.patience_s))
     if context.is_guess_unconfirmed and not any(
         cursor.is_stalled(now) for cursor in context.cursors.values()
     ):
@@ -76,10 +76,10 @@ async def _wait_for_progress(context: TailContext, timeout_s: float | None) -> N
         return
 
 
-def left_out(partitions: list[int], waited_s: float = SILENT_S) -> str:
+def silent_partitions_message(partitions: list[int], waited_s: float = SILENCE_TIMEOUT_S) -> str:
     """Return the warning that these partitions were silent, so their records may appear out of order."""
     its = "its" if len(partitions) == 1 else "their"
-    silence = f"{named(partitions)} returned no data for {waited_s:g}s"
+    silence = f"{format_partitions(partitions)} returned no data for {waited_s:g}s"
     return (
         f"{silence}. Reading continued with the other partitions, so {its} records may appear out of order."
     )

@@ -16,11 +16,11 @@ from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.client.types import OffsetSpec, TopicDescription
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, RequestError, WrongCluster
-from ktui.adapters.common.steps import in_steps
+from ktui.adapters.common.errors import AdapterError, RequestError, WrongClusterError
+from ktui.adapters.common.steps import run_steps
 
 
-class Lookup:
+class TopicLookup:
     """A client for the metadata and offsets of one topic. It adds the brokers in each metadata response to the pool."""
 
     def __init__(
@@ -38,15 +38,17 @@ class Lookup:
         """
         link = self._pool.bootstrap_link(Lane.READ, timeout_s=self._timeout_s, is_urgent=True)
         raw = await fetch_metadata(link, [self._topic])
-        response = await in_steps(MetadataDecoder().decode_named(raw))
+        response = await run_steps(MetadataDecoder().decode_named(raw))
         brokers, cluster_id = response.header.brokers, response.header.cluster_id
         if self._expected is not None and cluster_id != self._expected:
-            raise WrongCluster(f"the cluster ID is {cluster_id}, but --expect-cluster-id is {self._expected}")
+            raise WrongClusterError(
+                f"the cluster ID is {cluster_id}, but --expect-cluster-id is {self._expected}"
+            )
         self._pool.learn({broker.id: Address(broker.host, broker.port) for broker in brokers})
         code = response.topic_errors.get(self._topic, 0)
         if code in NO_SUCH_TOPIC:
             return None
-        error_codes.check(code, needs=f"Describe on topic {self._topic}")
+        error_codes.raise_for_code(code, needs=f"Describe on topic {self._topic}")
         state = next((topic for topic in response.topics if topic.name == self._topic), None)
         return (
             None

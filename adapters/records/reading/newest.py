@@ -13,7 +13,7 @@ from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.reader import BRIEF_THROTTLE_S, PartitionReader
 from ktui.adapters.client.types import OffsetSpec
-from ktui.adapters.cluster.partitions import led_by
+from ktui.adapters.cluster.partitions import partitions_by_leader
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.records.reading.record_stream import RecordStream
@@ -21,8 +21,8 @@ from ktui.adapters.records.record import Record
 from ktui.frozen import frozen
 
 T = TypeVar("T")
-RECORDS: Final = 8
-MOST_PARTITIONS: Final = 12
+PREVIEW_RECORDS: Final = 8
+MAX_PREVIEW_PARTITIONS: Final = 12
 """The maximum number of partitions to read. Those with the highest end offsets are chosen."""
 _FETCH_BYTES: Final = 1 << 15
 """The size of one fetch. A broker returns the first batch whole, however large it is."""
@@ -30,7 +30,7 @@ _RESPONSE_TIMEOUT_S: Final = 5.0
 
 
 @frozen
-class Newest:
+class RecentRecords:
     """The most recent records of a topic, and the end offsets they were read at."""
 
     records: tuple[Record, ...] = ()
@@ -42,22 +42,26 @@ class Newest:
     """The end offsets of the partitions that were read."""
 
 
-async def newest_records(pool: BrokerPool, topic: Topic, before: Newest | None = None) -> Newest:
+async def fetch_recent_records(
+    pool: BrokerPool, topic: Topic, before: RecentRecords | None = None
+) -> RecentRecords:
     """Fetch the most recent records of a topic, or return `before` if the end offsets are unchanged.
 
     Raises AdapterError if no partition can be read.
     """
     client = KafkaClient(pool, timeout_s=_RESPONSE_TIMEOUT_S)
     reader = PartitionReader(client, topic, read_committed=True, max_throttle_s=BRIEF_THROTTLE_S)
-    led = (index for _, indexes in led_by(topic.table) for index in indexes)
+    led = (index for _, indexes in partitions_by_leader(topic.table) for index in indexes)
     end_offsets = _drop_errors(await reader.list_offsets(led, OffsetSpec.LATEST))
     selected = nlargest(
-        MOST_PARTITIONS, (index for index, end in end_offsets.items() if end), key=end_offsets.__getitem__
+        MAX_PREVIEW_PARTITIONS,
+        (index for index, end in end_offsets.items() if end),
+        key=end_offsets.__getitem__,
     )
     ends = {index: end_offsets[index] for index in selected}
     unknown = topic.partition_count - sum(not end for end in end_offsets.values())
     if not ends:
-        return Newest(left_out=unknown)
+        return RecentRecords(left_out=unknown)
     if before is not None and (before.ends, before.left_out) == (ends, unknown - len(ends)):
         return before
     starts = _drop_errors(await reader.list_offsets(selected, OffsetSpec.EARLIEST))
@@ -72,8 +76,8 @@ async def newest_records(pool: BrokerPool, topic: Topic, before: Newest | None =
         dict(zip(starts, await asyncio.gather(*map(read_last_or_error, starts)), strict=True))
     )
     found = (record for records in read.values() for record in records)
-    newest = nlargest(RECORDS, found, key=attrgetter("timestamp", "offset"))
-    return Newest(tuple(newest), unknown - len(read), {index: ends[index] for index in read})
+    newest = nlargest(PREVIEW_RECORDS, found, key=attrgetter("timestamp", "offset"))
+    return RecentRecords(tuple(newest), unknown - len(read), {index: ends[index] for index in read})
 
 
 async def _read_last_records(
@@ -86,7 +90,7 @@ async def _read_last_records(
     """
     records: Sequence[Record] = ()
     reached = start
-    for back in (2 * RECORDS, 2, 1):
+    for back in (2 * PREVIEW_RECORDS, 2, 1):
         if reached < end:
             first = max(reached, end - back)
             retained = records if first == reached else ()

@@ -7,10 +7,10 @@ from dataclasses import dataclass
 from typing import Final
 
 from ktui.adapters.client.requests.fetch_wire import NOTHING
-from ktui.adapters.records.tail_view import PartitionPlace
+from ktui.adapters.records.tail_view import PartitionPosition
 from ktui.aliases import method_aliases
 
-SILENT_S: Final = 2.0
+SILENCE_TIMEOUT_S: Final = 2.0
 """The time that records of other partitions wait for a silent partition, to keep timestamp order."""
 
 
@@ -81,7 +81,7 @@ class PartitionCursor:
     trouble: str | None = None
     silent_since: float | None = None
     """The loop time since which the partition has been waiting for a response, or None if it is not waiting."""
-    patience_s: float = SILENT_S
+    patience_s: float = SILENCE_TIMEOUT_S
 
     def node(self, now: float) -> int:
         """Return the broker to fetch from: the preferred read replica or else the leader. Negative means none."""
@@ -182,11 +182,11 @@ class PartitionCursor:
         self.failures = 0
         self.not_before = 0.0
 
-    def snapshot(self, now: float) -> PartitionPlace:
+    def snapshot(self, now: float) -> PartitionPosition:
         """Return the partition's offsets, broker and error for a tail snapshot."""
         node = self.node(now)
         end = self.stop if self.stop is not None else self.end
-        return PartitionPlace(
+        return PartitionPosition(
             self.partition,
             self.start,
             self.position,
@@ -197,7 +197,7 @@ class PartitionCursor:
         )
 
 
-def named(partitions: Sequence[int]) -> str:
+def format_partitions(partitions: Sequence[int]) -> str:
     """Format a list of partitions as `Partition 3` or `Partitions 0, 1, 2, 3, 4, 5 and 3 more`."""
     if len(partitions) == 1:
         return f"Partition {partitions[0]}"

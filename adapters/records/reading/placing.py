@@ -12,15 +12,15 @@ from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
-    NotSupported,
+    NotSupportedError,
     RequestError,
-    WrongCluster,
+    WrongClusterError,
 )
-from ktui.adapters.records.reading.lookup import Lookup
-from ktui.adapters.records.reading.partition_cursor import PartitionCursor, named
+from ktui.adapters.records.reading.lookup import TopicLookup
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor, format_partitions
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.tail_spec import Isolation
-from ktui.adapters.records.tail_start import Back, Earliest, Latest, Offset, Since, Start, StartOffsets
+from ktui.adapters.records.tail_start import Earliest, LastRecords, Latest, Offset, Since, Start, StartOffsets
 
 _RETRY_BACKOFF_S = 0.2
 _NO_OFFSET = -1
@@ -30,7 +30,7 @@ _USE_OFFSET_HINT = "Start at an offset instead, e.g. -100, +5000 or earliest"
 PartitionEnds = Mapping[int, int | AdapterError]
 
 
-class NoTimes(NotSupported):
+class NoTimestampsError(NotSupportedError):
     """The records of a topic have no timestamps, so a tail cannot start at a time."""
 
     def __init__(self, topic: str) -> None:
@@ -40,7 +40,7 @@ class NoTimes(NotSupported):
         )
 
 
-async def place(run: TailContext, lookup: Lookup) -> None:
+async def assign_start_offsets(run: TailContext, lookup: TopicLookup) -> None:
     """Look up and set the start offset of each partition that has a leader but no position.
 
     Partitions that fail are retried later.
@@ -73,7 +73,7 @@ async def place(run: TailContext, lookup: Lookup) -> None:
         return
     if untimed:
         run.note(
-            f"{named(untimed)}: the records have no timestamps, so they cannot be found by time. "
+            f"{format_partitions(untimed)}: the records have no timestamps, so they cannot be found by time. "
             f"{_USE_OFFSET_HINT}."
         )
     for cursor in cursors:
@@ -81,7 +81,7 @@ async def place(run: TailContext, lookup: Lookup) -> None:
     run.is_dirty = True
 
 
-async def put_in_range(run: TailContext, lookup: Lookup) -> None:
+async def reset_out_of_range(run: TailContext, lookup: TopicLookup) -> None:
     """Move out-of-range partitions back into their logs, for example after retention or record deletion."""
     cursors = [cursor for cursor in run.cursors.values() if cursor.is_out_of_range and cursor.leader >= 0]
     if not cursors:
@@ -120,7 +120,7 @@ def _clamp_position(context: TailContext, cursor: PartitionCursor, first: int, e
 
 
 async def _list_end_offsets(
-    lookup: Lookup, leaders: Mapping[int, int], lane: Lane, *, reads_committed: bool
+    lookup: TopicLookup, leaders: Mapping[int, int], lane: Lane, *, reads_committed: bool
 ) -> tuple[PartitionEnds, PartitionEnds]:
     """Return the high watermarks and the readable end offsets.
 
@@ -139,13 +139,13 @@ async def _list_end_offsets(
 
 
 async def _list_start_time_offsets(
-    lookup: Lookup, leaders: Mapping[int, int], start: Start, lane: Lane
+    lookup: TopicLookup, leaders: Mapping[int, int], start: Start, lane: Lane
 ) -> PartitionEnds:
     """Return the offsets for the start time, or an empty mapping if the tail does not start at a time."""
     return await lookup.offsets(leaders, start.at_ms, lane=lane) if isinstance(start, Since) else {}
 
 
-async def _find_untimed_partitions(lookup: Lookup, leaders: Mapping[int, int]) -> list[int]:
+async def _find_untimed_partitions(lookup: TopicLookup, leaders: Mapping[int, int]) -> list[int]:
     """Return the partitions in which no record has a timestamp, by looking up timestamp 0."""
     offsets = await lookup.offsets(leaders, 0) if leaders else {}
     return sorted(partition for partition, offset in offsets.items() if offset == _NO_OFFSET)
@@ -160,11 +160,11 @@ def _initialize_cursor(
     """Set a cursor's start, end and stop from the listed offsets, or record why the lookup failed."""
     values = [result.get(cursor.partition) for result in results]
     error = next((value for value in values if isinstance(value, AdapterError)), None)
-    if isinstance(error, AuthorizationError | WrongCluster):
+    if isinstance(error, AuthorizationError | WrongClusterError):
         context.fail(error)
         return
     if isinstance(error, RequestError) and error.code == ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT:
-        context.fail(NoTimes(context.spec.topic))
+        context.fail(NoTimestampsError(context.spec.topic))
         return
     earliest, watermark, latest, since = (value if isinstance(value, int) else None for value in values)
     if error is not None or earliest is None or watermark is None or latest is None:
@@ -182,7 +182,7 @@ def _initialize_cursor(
         earliest if cursor.is_added else _requested_offset(start, cursor.partition, earliest, latest, since)
     )
     cursor.start = cursor.position = min(max(requested, earliest), max(latest, earliest))
-    cursor.reaches_back = isinstance(start, Back) and earliest < cursor.start < latest
+    cursor.reaches_back = isinstance(start, LastRecords) and earliest < cursor.start < latest
     cursor.stop = None if context.spec.follows else max(latest, cursor.start)
 
 
@@ -193,7 +193,7 @@ def _requested_offset(start: Start, partition: int, earliest: int, latest: int, 
             return latest
         case Earliest():
             return earliest
-        case Back(count):
+        case LastRecords(count):
             return latest - count
         case Offset(offset):
             return offset

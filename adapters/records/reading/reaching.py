@@ -14,9 +14,9 @@ from ktui.adapters.records.reading.around import NearbyRecords
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.tail_spec import Isolation
-from ktui.adapters.records.tail_start import Back
+from ktui.adapters.records.tail_start import LastRecords
 
-MOST: Final = 1_000
+MAX_COUNT_BACK: Final = 1_000
 """The maximum number of records to count back. Larger counts use offsets, because counting reads each record twice."""
 _MAX_PARTITIONS: Final = 100
 _PROBED_PARTITIONS: Final = 3
@@ -24,14 +24,18 @@ _PROBED_PARTITIONS: Final = 3
 _CONCURRENCY: Final = 4
 
 
-async def count_back(run: TailContext, pool: BrokerPool) -> None:
+async def adjust_starts_for_gaps(run: TailContext, pool: BrokerPool) -> None:
     """Move start offsets back so that a tail of the last N records gets N records despite gaps in offsets."""
     start, generation = run.spec.start, run.generation
     cursors = [cursor for cursor in run.cursors.values() if cursor.reaches_back]
     for cursor in cursors:
         cursor.reaches_back = False
     cursors = [cursor for cursor in cursors if run.filter.includes_partition(cursor.partition)]
-    if not isinstance(start, Back) or not 0 < start.count <= MOST or not 0 < len(cursors) <= _MAX_PARTITIONS:
+    if (
+        not isinstance(start, LastRecords)
+        or not 0 < start.count <= MAX_COUNT_BACK
+        or not 0 < len(cursors) <= _MAX_PARTITIONS
+    ):
         return
     reader = run.reader(pool, read_committed=run.spec.isolation is Isolation.READ_COMMITTED)
 

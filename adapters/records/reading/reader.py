@@ -6,13 +6,13 @@ import asyncio
 from collections.abc import Sequence
 from typing import Final
 
-from ktui.adapters.client.batches.aborted import Aborted
-from ktui.adapters.client.batches.walk import walk
-from ktui.adapters.client.connections.frame_reader import give_back
+from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
+from ktui.adapters.client.batches.walk import parse_batches
+from ktui.adapters.client.connections.frame_reader import recycle_buffer
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_code_list import PERMISSION, ErrorCode
-from ktui.adapters.client.protocol.error_codes import sentence_of
-from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, needs_read
+from ktui.adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS, ErrorCode
+from ktui.adapters.client.protocol.error_codes import describe_error_code
+from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, fetch_error
 from ktui.adapters.client.requests.fetch_wire import (
     NOTHING,
     FetchedPartition,
@@ -20,18 +20,18 @@ from ktui.adapters.client.requests.fetch_wire import (
     FetchResponse,
     PartitionFetch,
 )
-from ktui.adapters.common.errors import AdapterError, NotSupported, WrongCluster
-from ktui.adapters.common.steps import StepPace
-from ktui.adapters.records.reading.lookup import Lookup
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, WrongClusterError
+from ktui.adapters.common.steps import StepTimer
+from ktui.adapters.records.reading.lookup import TopicLookup
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.scan import ScanJob, scan
 from ktui.adapters.records.reading.unread import NO_TIME
 from ktui.adapters.records.tail_spec import Isolation
-from ktui.adapters.typed.expressions import TakesTooLong
+from ktui.adapters.typed.expressions import RegexTimeoutError
 
 MAX_WAIT_MS: Final = 500
-ANSWER_S: Final = 10.0
+FETCH_TIMEOUT_S: Final = 10.0
 """The timeout of a fetch, including the broker's wait for data."""
 _PREFERRED_REPLICA_TTL_S: Final = 300.0
 """The time to read from a follower before asking the leader again, like Java's metadata.max.age.ms."""
@@ -62,7 +62,7 @@ class BrokerReader:
     It ends when it has nothing to read, and may be cancelled at any time.
     """
 
-    def __init__(self, run: TailContext, node: int, link: Link, lookup: Lookup | None = None) -> None:
+    def __init__(self, run: TailContext, node: int, link: Link, lookup: TopicLookup | None = None) -> None:
         """Create a reader. Without `lookup`, it cannot move past a compacted end of the log."""
         self.node = node
         self.asked: tuple[PartitionCursor, ...] = ()
@@ -170,7 +170,7 @@ class BrokerReader:
                 response = await fetch(
                     self._link, self._fetch_topic(), self._partition_fetches(cursors), self._fetch_options()
                 )
-        except (NotSupported, WrongCluster) as error:
+        except (NotSupportedError, WrongClusterError) as error:
             context.fail(error)
             return None
         except AdapterError as error:
@@ -275,7 +275,7 @@ class BrokerReader:
             cursor.preferred = part.preferred
             cursor.preferred_until = asyncio.get_running_loop().time() + _PREFERRED_REPLICA_TTL_S
         try:
-            batches = walk(response.data, part.start, part.end)
+            batches = parse_batches(response.data, part.start, part.end)
         except AdapterError as error:
             self._mark_failed([cursor], str(error))
             return []
@@ -290,7 +290,7 @@ class BrokerReader:
         cursor.busy_until = asyncio.get_running_loop().time() + _BUSY_WINDOW_S
         first = cursor.pending_from = cursor.position or 0
         cursor.position, cursor.last_epoch = batches[-1].last_offset + 1, batches[-1].epoch
-        aborted = Aborted(part.aborted) if committed else None
+        aborted = AbortedTransactionFilter(part.aborted) if committed else None
         return [
             ScanJob(context.spec.topic, cursor.partition, response.data, batches, first, cursor.stop, aborted)
         ]
@@ -325,8 +325,8 @@ class BrokerReader:
     def _handle_partition_error(self, cursor: PartitionCursor, code: int) -> None:
         """Handle a partition's error code: fail the tail if access is denied, and otherwise schedule a retry."""
         now = asyncio.get_running_loop().time()
-        if code in PERMISSION:
-            self._context.fail(needs_read(self._context.spec.topic, code))
+        if code in AUTHORIZATION_ERRORS:
+            self._context.fail(fetch_error(self._context.spec.topic, code))
             return
         is_follower = cursor.preferred == self.node
         cursor.preferred = None
@@ -334,7 +334,7 @@ class BrokerReader:
             cursor.is_out_of_range = True
         else:
             cursor.needs_leader = True
-        cursor.mark_failed(now, sentence_of(code), pause_s=_RETRY_BACKOFF_S)
+        cursor.mark_failed(now, describe_error_code(code), pause_s=_RETRY_BACKOFF_S)
         self._context.is_dirty = True
         self._context.wake.set()
 
@@ -355,12 +355,12 @@ class BrokerReader:
         """Scan the jobs, and fail the tail if a regular expression takes too long."""
         try:
             await self._scan_jobs(jobs, generation)
-        except TakesTooLong as error:
+        except RegexTimeoutError as error:
             self._context.fail(AdapterError(str(error)))
 
     async def _scan_jobs(self, jobs: Sequence[ScanJob], generation: int) -> None:
         """Filter the fetched batches and queue the matches for delivery, yielding to the event loop between steps."""
-        context, pace = self._context, StepPace()
+        context, pace = self._context, StepTimer()
         pause_s = _YIELD_S if context.spec.follows else 0
         for job in jobs:
             if job.batches[0].has_no_time and context.filter.has_time_range:
@@ -386,4 +386,4 @@ class BrokerReader:
                 context.wake_delivery()
                 if cursor.is_done or (cursor.is_caught_up and context.is_guess_unconfirmed):
                     context.wake.set()
-        give_back(jobs[0].data)
+        recycle_buffer(jobs[0].data)

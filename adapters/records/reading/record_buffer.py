@@ -8,9 +8,9 @@ from collections.abc import AsyncIterator, Sequence
 from typing import Final, Protocol
 
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.lazy_records import Joined, LazyRecords, MixedRecords
+from ktui.adapters.records.lazy_records import ChainedRecords, LazyRecords, MixedRecords
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_view import Window
+from ktui.adapters.records.tail_view import RecordWindow
 
 _CHUNK_RECORDS: Final = 256
 _MIN_CHUNKS: Final = 32
@@ -18,7 +18,7 @@ _MIN_CHUNKS: Final = 32
 _MAX_QUEUED_BYTES: Final = 4 << 20
 
 
-class Receiver(Protocol):
+class RecordReceiver(Protocol):
     """The destination of a tail's matched records."""
 
     async def take(self, records: Sequence[Record]) -> None:
@@ -34,17 +34,17 @@ class Receiver(Protocol):
     def unsure(self) -> int:
         """Return the number of truncated records that the last filter rejected but that might match in full."""
 
-    def window(self) -> Window: ...
+    def window(self) -> RecordWindow: ...
 
     def restart(self, wanted: Filter | None) -> int:
         """Refilter the retained records with a new filter, or discard them all if it is None.
 
-        Returns the number of records tested. Raises `NotYet`, without changing anything, if the filter cannot
+        Returns the number of records tested. Raises `EvaluationPendingError`, without changing anything, if the filter cannot
         run yet.
         """
 
 
-class Keeper:
+class RecordBuffer:
     """A memory-bounded buffer of the newest matched records. Batches of records are materialized on access."""
 
     def __init__(self, kept_bytes: int, longest_value: int | None) -> None:
@@ -82,19 +82,19 @@ class Keeper:
         for record in records:
             self._add(self._truncate_value(record))
 
-    def window(self) -> Window:
+    def window(self) -> RecordWindow:
         """Return an immutable snapshot of the buffered records."""
         chunks = [chunk for _, chunk, _ in self._chunks]
         firsts = [first for first, _, _ in self._chunks]
         if self._open_count:
             self._seal()
-            chunks.append(Joined(self._open))
+            chunks.append(ChainedRecords(self._open))
             firsts.append(self._next_number - self._open_count)
-        return Window(tuple(chunks), tuple(firsts), self._bytes + self._open_bytes, self._next_number)
+        return RecordWindow(tuple(chunks), tuple(firsts), self._bytes + self._open_bytes, self._next_number)
 
     def restart(self, wanted: Filter | None) -> int:
         """Keep only the records that match `wanted`, or none if it is None, and return how many were tested."""
-        held = self.window() if wanted is not None else Window()
+        held = self.window() if wanted is not None else RecordWindow()
         matching = [wanted is not None and wanted.matches(record) for record in held]
         self.unsure = 0
         self._chunks.clear()
@@ -143,7 +143,7 @@ class Keeper:
     def _close_chunk(self) -> None:
         """Move the open chunk to the closed chunks and start a new chunk."""
         self._seal()
-        whole = self._open[0] if len(self._open) == 1 else Joined(self._open)
+        whole = self._open[0] if len(self._open) == 1 else ChainedRecords(self._open)
         self._chunks.append((self._next_number - self._open_count, whole, self._open_bytes))
         self._bytes += self._open_bytes
         self._open, self._open_count, self._open_bytes = [], 0, 0
@@ -156,7 +156,7 @@ class Keeper:
         return record._replace(value=value[: self._max_value_bytes], cut=len(value) - self._max_value_bytes)
 
 
-class Handover:
+class RecordQueue:
     """A queue of matched records for a single consumer. Reading waits when it holds a few megabytes."""
 
     def __init__(self) -> None:
@@ -195,9 +195,9 @@ class Handover:
             self._changed.clear()
             await self._changed.wait()
 
-    def window(self) -> Window:
+    def window(self) -> RecordWindow:
         """Return an empty window, because a queue retains no records for display."""
-        return Window()
+        return RecordWindow()
 
     def restart(self, wanted: Filter | None) -> int:
         """Do nothing and return 0, because a queue retains no records to refilter."""

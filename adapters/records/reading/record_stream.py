@@ -9,7 +9,7 @@ from typing import Final
 from ktui.adapters.client.batches.walk import RecordBatch
 from ktui.adapters.client.reader import PartitionReader, RecordSet
 from ktui.adapters.common.errors import NoResponseError, ProtocolError
-from ktui.adapters.records.filters.filter import EVERYTHING, Filter
+from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.reading.scan import ScanJob, scan
 from ktui.adapters.records.record import Record
 from ktui.aliases import method_aliases
@@ -20,12 +20,12 @@ DECODED_BYTES: Final = 8 << 20
 
 
 @method_aliases(hear="observe", looks="claim_samples")
-class Everything:
+class AcceptAllFilter:
     """A `ScanFilter` that accepts every record."""
 
     @property
     def filter(self) -> Filter:
-        return EVERYTHING
+        return MATCH_ALL
 
     def claim_samples(self, records: int) -> int:
         """Return 0, because this filter samples no keys."""
@@ -130,7 +130,7 @@ class RecordStream:
     def _decode(self, data: bytes, batch: RecordBatch) -> Iterator[Record]:
         """Yield the records of a batch that are in range, recording the error if the batch is corrupt."""
         job = ScanJob(self._reader.topic.name, self._partition, data, [batch], self.position, self.stop, None)
-        for step in scan(job, Everything()):
+        for step in scan(job, AcceptAllFilter()):
             if step.damage is not None:
                 self.damage[batch.base_offset] = step.damage
             yield from step.matched

@@ -16,17 +16,17 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.partitioning.learner import Learner
-from ktui.adapters.records.reading.budget import Budget, PaceMeter
-from ktui.adapters.records.reading.partition_cursor import SILENT_S, PartitionCursor
-from ktui.adapters.records.reading.record_buffer import Receiver
-from ktui.adapters.records.reading.time_order import TimeOrder
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.reading.budget import BandwidthLimiter, ThroughputMeter
+from ktui.adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, PartitionCursor
+from ktui.adapters.records.reading.record_buffer import RecordReceiver
+from ktui.adapters.records.reading.time_order import TimestampMerger
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_view import (
-    Counts,
-    Evidence,
+    PartitionerEvidence,
     StopReason,
+    TailCounts,
     TailProgress,
     TailSnapshot,
     TailState,
@@ -59,24 +59,24 @@ class TailContext:
     It is used only on the feed's event loop, and implements `ScanFilter`.
     """
 
-    def __init__(self, spec: TailSpec, receiver: Receiver) -> None:
+    def __init__(self, spec: TailSpec, receiver: RecordReceiver) -> None:
         self.spec = spec
         self.receiver = receiver
-        self.order = TimeOrder()
+        self.order = TimestampMerger()
         self.found = asyncio.Event()
         """Wakes the delivery task when there are new matches or a partition has advanced."""
         self._is_delivering = False
-        self.patience_s = SILENT_S
+        self.patience_s = SILENCE_TIMEOUT_S
         """The time that records wait for a silent partition."""
-        self.budget = Budget(spec.bytes_per_s)
+        self.budget = BandwidthLimiter(spec.bytes_per_s)
         self.topic_id: bytes | None = None
         self.cursors: dict[int, PartitionCursor] = {}
-        self.learner: Learner | None = None
+        self.learner: PartitionerLearner | None = None
         self.why_distrusted: str | None = None
         """The reason why partition prediction was abandoned, or None."""
         self.confirms_absence = False
         """True if all partitions are read when the key is not found in its predicted partition."""
-        self.evidence = Evidence()
+        self.evidence = PartitionerEvidence()
         self.state = TailState.STARTING
         self.stopped: StopReason | None = None
         self.sentence: str | None = None
@@ -94,7 +94,7 @@ class TailContext:
         """True if the filter met a key or value that it could not decode."""
         self._total_seen = 0
         self._measured_bytes = self._measured_offsets = 0
-        self._byte_meter, self._record_meter = PaceMeter(), PaceMeter()
+        self._byte_meter, self._record_meter = ThroughputMeter(), ThroughputMeter()
         self._notes: list[str] = []
 
     @property
@@ -150,10 +150,10 @@ class TailContext:
         self.is_dirty = True
         key = self.filter.exact_key
         if key is None or self.filter.partitions is not None:
-            self.evidence = Evidence()
+            self.evidence = PartitionerEvidence()
             return
         if self.learner is None:
-            self.evidence = Evidence(why_all=self.why_distrusted)
+            self.evidence = PartitionerEvidence(why_all=self.why_distrusted)
             return
         evidence = self.learner.evidence(key)
         if self.spec.reads_all_partitions:
@@ -297,11 +297,11 @@ class TailContext:
             self.error = error
         self.finish(StopReason.FAILED, str(error))
 
-    def counts(self) -> Counts:
+    def counts(self) -> TailCounts:
         """Return the current record and byte counts and rates."""
         now = time.monotonic()
         cursors = self.cursors.values()
-        return Counts(
+        return TailCounts(
             seen=self.seen,
             matched=self.matched,
             shown=self.receiver.shown,

@@ -6,12 +6,17 @@ import asyncio
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui.adapters.client.batches.compiled_reader import body_of, chunks_of, first_keys, has_keys_by_schema
+from ktui.adapters.client.batches.compiled_reader import (
+    decompress_records,
+    first_keys,
+    has_schema_keys,
+    iter_record_chunks,
+)
 from ktui.adapters.client.batches.walk import RecordBatch
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.records.partitioning.learner import Learner
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
 from ktui.adapters.records.reading.run import TailContext
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
@@ -40,13 +45,13 @@ class _SamplePoint:
 
 
 @method_aliases(take="sample")
-class Sampling:
+class KeySampler:
     """A single pass that samples keys from all partitions for the partitioner learner.
 
     If a broker does not respond, only its partitions are skipped, with a note.
     """
 
-    def __init__(self, run: TailContext, pool: BrokerPool, learner: Learner) -> None:
+    def __init__(self, run: TailContext, pool: BrokerPool, learner: PartitionerLearner) -> None:
         self._context = run
         self._reader = run.reader(pool, read_committed=False)
         self._is_throttled = False
@@ -118,8 +123,8 @@ class Sampling:
     def _extract_keys(self, data: bytes, batch: RecordBatch, limit: int) -> list[bytes | None]:
         """Return the first keys of a batch, and flag the learner if they use a schema."""
         if batch.magic < 2:
-            return [raw.key for chunk in chunks_of(data, batch) for raw in chunk][:limit]
-        body = body_of(data, batch) if batch.codec else None
-        if has_keys_by_schema(data, batch, body):
+            return [raw.key for chunk in iter_record_chunks(data, batch) for raw in chunk][:limit]
+        body = decompress_records(data, batch) if batch.codec else None
+        if has_schema_keys(data, batch, body):
             self._learner.knows_schemas = True
         return first_keys(data, batch, body, limit)

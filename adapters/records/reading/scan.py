@@ -11,25 +11,25 @@ from collections.abc import Generator, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple, Protocol
 
-from ktui.adapters.client.batches.aborted import Aborted
+from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
 from ktui.adapters.client.batches.compiled_reader import (
-    Raw,
-    body_of,
-    chunks_of,
+    RawRecord,
+    decompress_records,
     first_keys,
-    has_keys_by_schema,
-    has_values_by_schema,
+    has_schema_keys,
+    has_schema_values,
     is_intact,
+    iter_record_chunks,
 )
 from ktui.adapters.client.batches.walk import HEADER_BYTES, LEGACY, NOT_PLAIN, RecordBatch
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.records.filters.by_schema import leaves_of
-from ktui.adapters.records.filters.conditions import OF_KEYS
+from ktui.adapters.records.filters.by_schema import leaf_conditions
+from ktui.adapters.records.filters.conditions import KEY_CONDITIONS
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.filters.needles import last_in
+from ktui.adapters.records.filters.needles import find_last
 from ktui.adapters.records.lazy_records import LazyRecords
 from ktui.adapters.records.record import TimestampType
-from ktui.adapters.typed.json_fields import NotYet
+from ktui.adapters.typed.json_fields import EvaluationPendingError
 from ktui.aliases import method_aliases
 
 _LARGE_RECORD_BYTES: Final = 2_000
@@ -60,7 +60,7 @@ class ScanStep(NamedTuple):
     matched: LazyRecords | tuple[()] = ()
     damage: str | None = None
     """The error message for an unreadable batch, whose records count as neither seen nor matched."""
-    missing: NotYet | None = None
+    missing: EvaluationPendingError | None = None
     """A dependency that the caller must wait for before the next step."""
 
 
@@ -77,7 +77,7 @@ class ScanJob:
     """The first offset to include. A response starts with a whole batch, which may begin earlier."""
     stop: int | None
     """The first offset to exclude, or None for no limit."""
-    aborted: Aborted | None
+    aborted: AbortedTransactionFilter | None
     """The aborted transactions to hide, or None to show their records."""
     _searches: dict[tuple[bytes, ...], _NeedleSearch] = field(default_factory=dict, init=False)
 
@@ -151,7 +151,7 @@ def _scan_batch(job: ScanJob, batch: RecordBatch, scan_filter: ScanFilter) -> It
         yield ScanStep(batch.records)
         return
     if batch.magic > 1 and batch.codec and (sample_count or (is_whole and record_filter.needle_sets)):
-        body = body_of(job.data, batch)
+        body = decompress_records(job.data, batch)
     for key in first_keys(job.data, batch, body, sample_count) if sample_count else ():
         scan_filter.observe(job.partition, key)
     if is_whole and (
@@ -168,7 +168,7 @@ def _scan_batch(job: ScanJob, batch: RecordBatch, scan_filter: ScanFilter) -> It
         )
         return
     timestamp_type = _timestamp_type(batch)
-    for chunk in chunks_of(job.data, batch, body):
+    for chunk in iter_record_chunks(job.data, batch, body):
         inside = chunk if is_whole else [raw for raw in chunk if _is_in_offset_range(job, raw)]
         matching = yield from _filter_records(scan_filter, inside)
         is_known = len(matching) == batch.records and (body is not None or not batch.codec)
@@ -176,13 +176,15 @@ def _scan_batch(job: ScanJob, batch: RecordBatch, scan_filter: ScanFilter) -> It
         yield ScanStep(len(inside), LazyRecords(job.topic, job.partition, timestamp_type, matching, max_size))
 
 
-def _filter_records(scan_filter: ScanFilter, raws: Sequence[Raw]) -> Generator[ScanStep, None, Sequence[Raw]]:
+def _filter_records(
+    scan_filter: ScanFilter, raws: Sequence[RawRecord]
+) -> Generator[ScanStep, None, Sequence[RawRecord]]:
     """Return the raw records that match, yielding a step whenever the filter has to wait.
 
     After a wait it resumes where it stopped, unless the filter has changed.
     """
     record_filter: Filter | None = None
-    matching: list[Raw] = []
+    matching: list[RawRecord] = []
     tested = 0
     while True:
         if record_filter is not scan_filter.filter:
@@ -194,13 +196,13 @@ def _filter_records(scan_filter: ScanFilter, raws: Sequence[Raw]) -> Generator[S
                 if record_filter.holds(raw):
                     matching.append(raw)
                 tested += 1
-        except NotYet as missing:
+        except EvaluationPendingError as missing:
             yield ScanStep(0, missing=missing)
         else:
             return matching
 
 
-def _is_in_offset_range(job: ScanJob, raw: Raw) -> bool:
+def _is_in_offset_range(job: ScanJob, raw: RawRecord) -> bool:
     """Return whether a record is within the job's offset range."""
     return raw.offset >= job.first and (job.stop is None or raw.offset < job.stop)
 
@@ -226,7 +228,7 @@ def _may_match(job: ScanJob, batch: RecordBatch, record_filter: Filter, body: by
         return True
     if body is not None:
         return any(
-            all(last_in(body, needle, 0, len(body)) >= 0 for needle in needles)
+            all(find_last(body, needle, 0, len(body)) >= 0 for needle in needles)
             for needles in record_filter.needle_sets
         )
     return any(job._get_search(needles).may_be_in(batch) for needles in record_filter.needle_sets)
@@ -236,15 +238,17 @@ def _needs_schema_decoding(
     data: bytes, batch: RecordBatch, body: bytes | None, record_filter: Filter
 ) -> bool:
     """Return whether the filter must decode this batch with a schema, which makes a byte search unreliable."""
-    if record_filter.reads_values and has_values_by_schema(data, batch, body):
+    if record_filter.reads_values and has_schema_values(data, batch, body):
         return True
-    return record_filter.reads_keys and has_keys_by_schema(data, batch, body)
+    return record_filter.reads_keys and has_schema_keys(data, batch, body)
 
 
 def _is_parsing_faster(record_filter: Filter, size: int, records: int) -> bool:
     """Return whether parsing is faster than a byte search, which is the case for key-only filters on large records."""
     return size > records * _LARGE_RECORD_BYTES and all(
-        isinstance(leaf, OF_KEYS) for condition in record_filter.conditions for leaf in leaves_of(condition)
+        isinstance(leaf, KEY_CONDITIONS)
+        for condition in record_filter.conditions
+        for leaf in leaf_conditions(condition)
     )
 
 
@@ -262,7 +266,7 @@ class _NeedleSearch:
     def __init__(self, data: bytes, batches: Sequence[RecordBatch], needles: tuple[bytes, ...]) -> None:
         start, end = batches[0].start, batches[-1].end
         self._data = data
-        self._last = {needle: last_in(data, needle, start, end) for needle in needles}
+        self._last = {needle: find_last(data, needle, start, end) for needle in needles}
         self._next = dict.fromkeys(needles, -1)
         self.is_in_none = any(last < 0 for last in self._last.values())
 

@@ -13,25 +13,31 @@ from ktui.adapters.authentication.client_properties import read_rack
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError, NoResponseError
-from ktui.adapters.records.filters.by_schema import Texts
+from ktui.adapters.records.filters.by_schema import TextDecoders
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.reading.around import NearbyRecords
-from ktui.adapters.records.reading.engine import Engine
-from ktui.adapters.records.reading.lookup import Lookup
-from ktui.adapters.records.reading.record_buffer import Handover, Keeper
+from ktui.adapters.records.reading.engine import TailEngine
+from ktui.adapters.records.reading.lookup import TopicLookup
+from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
 from ktui.adapters.records.reading.run import TailContext
-from ktui.adapters.records.reading.unread import NO_JSON, Fields, Keys, Values, keys_as_bytes
+from ktui.adapters.records.reading.unread import (
+    NO_JSON,
+    CachingJsonReader,
+    KeyTextReader,
+    ValueTextReader,
+    make_raw_key_reader,
+)
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.running_tail import OnView
 from ktui.adapters.records.tail_spec import Isolation, TailSpec
 from ktui.adapters.records.tail_start import Start
 from ktui.adapters.records.tail_view import TailSnapshot
-from ktui.adapters.typed.expressions import TakesTooLong
-from ktui.adapters.typed.json_fields import NotYet
+from ktui.adapters.typed.expressions import RegexTimeoutError
+from ktui.adapters.typed.json_fields import EvaluationPendingError
 
 if TYPE_CHECKING:
     from ktui.adapters.records.decoding.schemas import SchemaRegistry
@@ -58,16 +64,20 @@ async def start_tail(cluster: TailedCluster, spec: TailSpec, on_view: OnView | N
 
 
 @asynccontextmanager
-async def handed_over(cluster: TailedCluster, spec: TailSpec) -> AsyncIterator[tuple[Engine, Handover]]:
+async def stream_tail(
+    cluster: TailedCluster, spec: TailSpec
+) -> AsyncIterator[tuple[TailEngine, RecordQueue]]:
     """Run a tail for the duration of the context, and yield its engine and a queue of its records.
 
     Each record is delivered once, and reading pauses while the queue is full.
     """
     spec = with_rack(spec, cluster.target)
-    pool, receiver = cluster.pool.sibling(), Handover()
+    pool, receiver = cluster.pool.sibling(), RecordQueue()
     context = TailContext(spec, receiver)
-    context.spec = replace(spec, filter=fitting(registry_for(cluster.target), context)(spec.filter))
-    engine = Engine(context, pool, lookup_of(pool, cluster, spec.topic))
+    context.spec = replace(
+        spec, filter=make_filter_adapter(registry_for(cluster.target), context)(spec.filter)
+    )
+    engine = TailEngine(context, pool, create_topic_lookup(pool, cluster, spec.topic))
     task = asyncio.create_task(engine.run(), name=f"tail of {spec.topic}")
     task.add_done_callback(lambda _: receiver.close())
     try:
@@ -93,13 +103,13 @@ class LiveTail:
         self._cluster = cluster
         self._loop = asyncio.get_running_loop()
         self._pool: BrokerPool = cluster.pool.sibling()
-        self._buffer = Keeper(spec.kept_bytes, spec.longest_value)
+        self._buffer = RecordBuffer(spec.kept_bytes, spec.longest_value)
         self._context = TailContext(spec, self._buffer)
-        self._with_decoders = fitting(registry_for(cluster.target), self._context)
+        self._with_decoders = make_filter_adapter(registry_for(cluster.target), self._context)
         self._context.spec = replace(spec, filter=self._with_decoders(spec.filter))
         self._requested_filter = spec.filter
-        self._lookup = lookup_of(self._pool, cluster, spec.topic)
-        self._engine = Engine(self._context, self._pool, self._lookup, on_view)
+        self._lookup = create_topic_lookup(self._pool, cluster, spec.topic)
+        self._engine = TailEngine(self._context, self._pool, self._lookup, on_view)
         self._task: asyncio.Task[None] | None = None
         self._pending_filter_task: asyncio.Task[None] | None = None
         """The task that waits to apply a filter."""
@@ -122,7 +132,9 @@ class LiveTail:
         self, partition: int, offset: int, *, before: int, after: int, topic: str = ""
     ) -> Future[tuple[Record, ...]]:
         """Return a future for the unfiltered records before and after an offset."""
-        return look_around(self._loop, self._cluster, self._context, (partition, offset), (before, after))
+        return fetch_nearby_records(
+            self._loop, self._cluster, self._context, (partition, offset), (before, after)
+        )
 
     def stop(self) -> None:
         """Request that the tail stop, without waiting for it."""
@@ -156,14 +168,14 @@ class LiveTail:
         self._requested_filter = wanted
         try:
             self._set_filter(wanted)
-        except NotYet as missing:
+        except EvaluationPendingError as missing:
             self._pending_filter_task = asyncio.create_task(self._apply_filter_when_ready(wanted, missing))
 
-    async def _apply_filter_when_ready(self, wanted: Filter, missing: NotYet) -> None:
+    async def _apply_filter_when_ready(self, wanted: Filter, missing: EvaluationPendingError) -> None:
         """Wait for a filter's dependency, then apply the filter unless a newer filter has replaced it."""
         try:
             await missing.over()
-        except TakesTooLong as error:
+        except RegexTimeoutError as error:
             if self._context.stopped is None:
                 self._context.fail(AdapterError(str(error)))
             self._context.note(str(error))
@@ -218,7 +230,7 @@ class LiveTail:
         self._engine.abandon_all()
         if self._task is not None and self._task.done():
             self._pool = self._cluster.pool.sibling()
-            self._lookup = lookup_of(self._pool, self._cluster, context.spec.topic)
+            self._lookup = create_topic_lookup(self._pool, self._cluster, context.spec.topic)
             self._engine.reset(self._pool, self._lookup)
             self.begin()
 
@@ -243,7 +255,7 @@ class LiveTail:
             self._loop.call_soon_threadsafe(self._engine.publish_if_stopped)
 
 
-def look_around(
+def fetch_nearby_records(
     loop: asyncio.AbstractEventLoop,
     cluster: TailedCluster,
     run: TailContext,
@@ -259,7 +271,7 @@ def look_around(
         client = KafkaClient(cluster.pool, timeout_s=cluster.target.timeout_s)
         topic = await client.describe_topic(run.spec.topic)
         if topic is None or (run.topic_id and topic.id not in (None, run.topic_id)):
-            raise refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "the topic was deleted")
+            raise error_for_code(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "the topic was deleted")
         reader = PartitionReader(client, topic, read_committed=run.spec.isolation is Isolation.READ_COMMITTED)
         return await NearbyRecords(reader, at[0]).around(at[1], before=span[0], after=span[1])
 
@@ -281,13 +293,13 @@ def registry_for(target: ConnectionConfig) -> SchemaRegistry | None:
     """Create the schema cache for a connection, or return None if it has no registry or schema files."""
     if not (target.schema_registry or target.schema_files):
         return None
-    from ktui.adapters.records.decoding.schemas import schemas_of
+    from ktui.adapters.records.decoding.schemas import create_schema_registry
 
     url = target.schema_registry
-    return schemas_of(url, target.via, target.trust(url), target.schema_files)
+    return create_schema_registry(url, target.via, target.trust(url), target.schema_files)
 
 
-def fitting(registry: SchemaRegistry | None, run: TailContext) -> Callable[[Filter], Filter]:
+def make_filter_adapter(registry: SchemaRegistry | None, run: TailContext) -> Callable[[Filter], Filter]:
     """Return a function that makes a filter decode keys and values with their schemas.
 
     Data that cannot be decoded is reported in the tail's notes.
@@ -301,22 +313,22 @@ def fitting(registry: SchemaRegistry | None, run: TailContext) -> Callable[[Filt
 
     if registry is None or not registry.may_have_schema(topic):
         return lambda wanted: wanted.with_decoders(
-            Fields(None, report_undecoded), Texts(keys_as_bytes(report_undecoded))
+            CachingJsonReader(None, report_undecoded), TextDecoders(make_raw_key_reader(report_undecoded))
         )
-    from ktui.adapters.records.decoding.json_values import JsonValues, KeyTexts, ValueTexts
+    from ktui.adapters.records.decoding.json_values import KeyTextDecoder, ValueJsonDecoder, ValueTextDecoder
 
     has_keys, has_values = (registry.find_file(topic, part) is not None for part in RecordPart)
-    fields = Fields(JsonValues(registry, report_undecoded, topic), report_undecoded)
-    texts = Texts(
-        Keys(KeyTexts(registry, report_undecoded, topic), reads_all=has_keys),
-        Values(ValueTexts(registry, report_undecoded, topic), reads_all=has_values),
+    fields = CachingJsonReader(ValueJsonDecoder(registry, report_undecoded, topic), report_undecoded)
+    texts = TextDecoders(
+        KeyTextReader(KeyTextDecoder(registry, report_undecoded, topic), reads_all=has_keys),
+        ValueTextReader(ValueTextDecoder(registry, report_undecoded, topic), reads_all=has_values),
         has_keys,
         has_values,
     )
     return lambda wanted: wanted.with_decoders(fields, texts)
 
 
-def lookup_of(pool: BrokerPool, cluster: TailedCluster, topic: str) -> Lookup:
+def create_topic_lookup(pool: BrokerPool, cluster: TailedCluster, topic: str) -> TopicLookup:
     """Create a metadata and offset lookup for a topic with the cluster's timeout and expected cluster ID."""
     target = cluster.target
-    return Lookup(pool, topic, timeout_s=target.timeout_s, expect_cluster_id=target.expect_cluster_id)
+    return TopicLookup(pool, topic, timeout_s=target.timeout_s, expect_cluster_id=target.expect_cluster_id)

@@ -11,14 +11,14 @@ from dataclasses import dataclass, field
 from itertools import accumulate, chain
 from typing import Final
 
-from ktui.adapters.client.batches.compiled_reader import Raw
+from ktui.adapters.client.batches.compiled_reader import RawRecord
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.lazy_records import LazyRecords, MixedRecords, Origin, Size
+from ktui.adapters.records.lazy_records import BatchOrigin, LazyRecords, MixedRecords, RecordsSize
 from ktui.aliases import method_aliases
 
 _SEGMENT_RECORDS: Final = 2_000
 """The number of records per partition that are merged in one step, so that the UI thread is not kept waiting."""
-MOST_HELD: Final = 16 << 20
+MAX_HELD_BYTES: Final = 16 << 20
 """The memory limit for waiting records, across all partitions."""
 _MAX_TIMESTAMP: Final = 1 << 63
 """A value later than any timestamp."""
@@ -28,8 +28,8 @@ _MAX_TIMESTAMP: Final = 1 << 63
 class _Segment:
     """A run of consecutive matched records from one partition."""
 
-    origins: list[Origin] = field(default_factory=list)
-    raws: list[Raw] = field(default_factory=list)
+    origins: list[BatchOrigin] = field(default_factory=list)
+    raws: list[RawRecord] = field(default_factory=list)
     times: list[int] = field(default_factory=list)
     """Non-decreasing sort times. A record that is older than its predecessor gets the predecessor's time."""
     kept: int = 0
@@ -78,14 +78,14 @@ class _PartitionQueue:
 
 
 @method_aliases(look_through="refilter", passed="advance")
-class TimeOrder:
+class TimestampMerger:
     """A buffer that merges the records of several partitions by timestamp.
 
     Records of one partition stay in offset order, whatever their timestamps are.
     """
 
     def __init__(self, most_held: int | None = None) -> None:
-        self._most_held = most_held or MOST_HELD
+        self._most_held = most_held or MAX_HELD_BYTES
         self._by_partition: dict[int, _PartitionQueue] = {}
 
     def add(self, partition: int, records: LazyRecords) -> None:
@@ -119,7 +119,7 @@ class TimeOrder:
 
     def next(self, awaited: Iterable[int]) -> MixedRecords | None:
         """Remove and return records that precede anything the `awaited` partitions can still produce, or None."""
-        return next_of([(self, awaited)])
+        return merge_ready_records([(self, awaited)])
 
     def safe_until(self, awaited: Iterable[int]) -> int:
         """Return the latest timestamp up to which records can be released in order from the first segments."""
@@ -137,7 +137,7 @@ class TimeOrder:
     def refilter(self, wanted: Filter | None) -> int:
         """Keep only the waiting records that match a new filter, or none if it is None.
 
-        Returns the number of records tested. Raises `NotYet` if the filter cannot run yet.
+        Returns the number of records tested. Raises `EvaluationPendingError` if the filter cannot run yet.
         """
         if wanted is None:
             self._by_partition.clear()
@@ -158,7 +158,7 @@ class TimeOrder:
         return waiting
 
 
-def next_of(orders: Sequence[tuple[TimeOrder, Iterable[int]]]) -> MixedRecords | None:
+def merge_ready_records(orders: Sequence[tuple[TimestampMerger, Iterable[int]]]) -> MixedRecords | None:
     """Remove and merge the records that are safe to deliver across several topics, or return None.
 
     Each topic's buffer is paired with its awaited partitions.
@@ -170,7 +170,9 @@ def next_of(orders: Sequence[tuple[TimeOrder, Iterable[int]]]) -> MixedRecords |
 
 def _merge_segments(segments: list[_Segment]) -> MixedRecords:
     """Merge segments into one sequence of records, sorted by time."""
-    size = Size(sum(segment.kept for segment in segments), max(segment.longest for segment in segments))
+    size = RecordsSize(
+        sum(segment.kept for segment in segments), max(segment.longest for segment in segments)
+    )
     if len(segments) == 1:
         return MixedRecords(segments[0].origins, segments[0].raws, size)
     times = [time for segment in segments for time in segment.times]

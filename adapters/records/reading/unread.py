@@ -10,7 +10,7 @@ from typing import Final
 
 from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, has_schema_prefix
 from ktui.adapters.records.filters.conditions import ReadJson, ReadText
-from ktui.adapters.typed.json_fields import ABSENT, json_of
+from ktui.adapters.typed.json_fields import ABSENT, try_parse_json
 
 Headers = Sequence[tuple[str, bytes | None]]
 _KEY_HEADER, _VALUE_HEADER = ID_HEADERS.values()
@@ -27,7 +27,7 @@ _MAX_UNKNOWN_IDS: Final = 20
 """The number of unknown schema IDs in keys after which the keys are assumed to be numbers."""
 
 
-class Fields:
+class CachingJsonReader:
     """A callable that parses a value as JSON once for all conditions, and reports values it cannot parse."""
 
     def __init__(self, read: ReadJson | None, tell: Callable[[str], object]) -> None:
@@ -40,7 +40,7 @@ class Fields:
         last, last_headers, document = self._last
         if value is last and headers == last_headers:
             return document
-        document = json_of(value) if self._read is None else self._read(value, headers)
+        document = try_parse_json(value) if self._read is None else self._read(value, headers)
         if document is ABSENT and value:
             self._report_unparsed(value, headers)
         self._last = value, headers, document
@@ -54,7 +54,7 @@ class Fields:
             self._report(NO_REGISTRY)
 
 
-def keys_as_bytes(tell: Callable[[str], object]) -> Callable[[bytes | None, Headers], None]:
+def make_raw_key_reader(tell: Callable[[str], object]) -> Callable[[bytes | None, Headers], None]:
     """Return a key reader for use without a registry. It decodes nothing, and reports keys that use a schema."""
 
     def read(key: bytes | None, headers: Headers) -> None:
@@ -64,7 +64,7 @@ def keys_as_bytes(tell: Callable[[str], object]) -> Callable[[bytes | None, Head
     return read
 
 
-class Keys:
+class KeyTextReader:
     """A callable that returns the schema-decoded text of a key, or None.
 
     It gives up after many unknown schema IDs without a success, because the prefixes are then not schema IDs.
@@ -92,7 +92,7 @@ class Keys:
         return text
 
 
-class Values(Keys):
+class ValueTextReader(KeyTextReader):
     """A callable that returns the schema-decoded text of a value, or None. It gives up like the key reader."""
 
     _HEADER = _VALUE_HEADER

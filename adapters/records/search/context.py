@@ -8,15 +8,15 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.records.lazy_records import MixedRecords
-from ktui.adapters.records.reading.record_buffer import Keeper, Receiver
+from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordReceiver
 from ktui.adapters.records.reading.run import TailContext
-from ktui.adapters.records.reading.time_order import MOST_HELD, TimeOrder
+from ktui.adapters.records.reading.time_order import MAX_HELD_BYTES, TimestampMerger
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_view import Counts, StopReason, TailProgress, TailSnapshot, TailState
+from ktui.adapters.records.tail_view import StopReason, TailCounts, TailProgress, TailSnapshot, TailState
 from ktui.aliases import method_aliases
 
-_MAX_HELD_TOTAL: Final = 4 * MOST_HELD
+_MAX_HELD_TOTAL: Final = 4 * MAX_HELD_BYTES
 _MAX_NOTES: Final = 20
 _STATE_ORDER: Final = (TailState.STARTING, TailState.SAMPLING, TailState.READING, TailState.WAITING)
 _FAILURE_REASONS: Final = (StopReason.FAILED, StopReason.DELETED)
@@ -26,7 +26,7 @@ _FAILURE_REASONS: Final = (StopReason.FAILED, StopReason.DELETED)
 class SearchContext(TailContext):
     """The state of a multi-topic search, which aggregates one `TailContext` per topic and has no partitions itself."""
 
-    def __init__(self, spec: TailSpec, receiver: Receiver) -> None:
+    def __init__(self, spec: TailSpec, receiver: RecordReceiver) -> None:
         super().__init__(spec, receiver)
         self.topics: dict[str, TailContext] = {}
         self._snapshots: dict[str, TailSnapshot] = {}
@@ -34,10 +34,10 @@ class SearchContext(TailContext):
     def add(self, names: Sequence[str]) -> None:
         """Create a tail context for each named topic, sharing the search's rate limit."""
         for name in names:
-            topic = TailContext(replace(self.spec, topic=name, max_records=None), Keeper(0, None))
+            topic = TailContext(replace(self.spec, topic=name, max_records=None), RecordBuffer(0, None))
             topic.found, topic.budget = self.found, self.budget
             topic.confirms_absence = True
-            topic.order = TimeOrder(min(MOST_HELD, _MAX_HELD_TOTAL // len(names)))
+            topic.order = TimestampMerger(min(MAX_HELD_BYTES, _MAX_HELD_TOTAL // len(names)))
             self.topics[name] = topic
 
     async def deliver(self, records: Sequence[Record]) -> None:
@@ -77,7 +77,7 @@ class SearchContext(TailContext):
             topics=snapshots,
         )
 
-    def _total_counts(self, counts: Sequence[Counts]) -> Counts:
+    def _total_counts(self, counts: Sequence[TailCounts]) -> TailCounts:
         """Return the search's counters, with the read statistics summed over all topics."""
         return replace(
             self.counts(),

@@ -15,14 +15,25 @@ from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
-from ktui.adapters.common.steps import in_steps
-from ktui.adapters.records.reading.engine import Engine, how_it_ended
-from ktui.adapters.records.reading.handing_on import hand_on
-from ktui.adapters.records.reading.reader import ANSWER_S
-from ktui.adapters.records.reading.start import TailedCluster, fitting, lookup_of, registry_for
+from ktui.adapters.common.steps import run_steps
+from ktui.adapters.records.reading.engine import TailEngine, completion_message
+from ktui.adapters.records.reading.handing_on import deliver_records
+from ktui.adapters.records.reading.reader import FETCH_TIMEOUT_S
+from ktui.adapters.records.reading.start import (
+    TailedCluster,
+    create_topic_lookup,
+    make_filter_adapter,
+    registry_for,
+)
 from ktui.adapters.records.running_tail import OnView
 from ktui.adapters.records.search.context import SearchContext
-from ktui.adapters.records.search.topics import MOST_FOLLOWED, NoSuchTopics, is_pattern, topics_of, words_of
+from ktui.adapters.records.search.topics import (
+    MAX_FOLLOWED_TOPICS,
+    NoMatchingTopicsError,
+    is_pattern,
+    match_topics,
+    split_topic_list,
+)
 from ktui.adapters.records.tail_view import StopReason, TailSnapshot, TailState
 
 log = logging.getLogger(__name__)
@@ -46,7 +57,7 @@ class Search:
         self._cluster = cluster
         self._on_view = on_view
         self._pools: list[BrokerPool] = [cluster.pool.sibling()]
-        self._engines: list[Engine] = []
+        self._engines: list[TailEngine] = []
 
     async def run(self) -> None:
         """Run the search until it ends or is cancelled, delivering all matches found by then."""
@@ -71,13 +82,13 @@ class Search:
         """Fetch metadata and return the topics that match the search's names and patterns."""
         text = self.state.spec.topic
         client = KafkaClient(self._pools[0], timeout_s=self._cluster.target.timeout_s, is_urgent=True)
-        names = None if is_pattern(text) else words_of(text)
+        names = None if is_pattern(text) else split_topic_list(text)
         raw = await client.on_any_broker(ApiKey.METADATA, lambda link: fetch_metadata(link, names))
-        response = await in_steps(MetadataDecoder().decode_named(raw))
+        response = await run_steps(MetadataDecoder().decode_named(raw))
         with_errors = (name for name, code in response.topic_errors.items() if code not in NO_SUCH_TOPIC)
         try:
-            return topics_of(text, {*(topic.name for topic in response.topics), *with_errors})
-        except NoSuchTopics as error:
+            return match_topics(text, {*(topic.name for topic in response.topics), *with_errors})
+        except NoMatchingTopicsError as error:
             code = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
             raise RequestError(code, code.name, f"{str(error)[0].upper()}{str(error)[1:]}.") from None
 
@@ -87,8 +98,8 @@ class Search:
         Raises ConfigError if there are too many topics to follow and no screen is attached.
         """
         context = self.state
-        if context.spec.follows and len(names) > MOST_FOLLOWED:
-            message = f"{len(names)} topics match, but ktui can follow at most {MOST_FOLLOWED}"
+        if context.spec.follows and len(names) > MAX_FOLLOWED_TOPICS:
+            message = f"{len(names)} topics match, but ktui can follow at most {MAX_FOLLOWED_TOPICS}"
             if self._on_view is None:
                 raise ConfigError(f"{message}. Select fewer topics, or omit -f.")
             context.note(f"{message}. The search will read the existing records and then stop.")
@@ -99,14 +110,14 @@ class Search:
         registry = registry_for(self._cluster.target)
         context.add(names)
         for (name, topic), pool in zip(context.topics.items(), cycle(self._pools)):
-            topic.spec = replace(topic.spec, filter=fitting(registry, topic)(topic.filter))
-            topic.patience_s = ANSWER_S  # The fetch may only be queued behind other topics.
-            self._engines.append(Engine(topic, pool, lookup_of(pool, self._cluster, name)))
+            topic.spec = replace(topic.spec, filter=make_filter_adapter(registry, topic)(topic.filter))
+            topic.patience_s = FETCH_TIMEOUT_S  # The fetch may only be queued behind other topics.
+            self._engines.append(TailEngine(topic, pool, create_topic_lookup(pool, self._cluster, name)))
 
     async def _run_engines(self) -> None:
         """Run all tail engines and deliver their merged matches until they finish or the search stops."""
         context = self.state
-        delivery = asyncio.create_task(hand_on(context, tuple(context.topics.values())))
+        delivery = asyncio.create_task(deliver_records(context, tuple(context.topics.values())))
         readers = [asyncio.create_task(engine.read()) for engine in self._engines]
         for task in readers:
             task.add_done_callback(lambda _: context.wake.set())
@@ -136,7 +147,7 @@ class Search:
                 sum(topic_counts.damaged for topic_counts in counts),
                 sum(topic_counts.held_back for topic_counts in counts),
             )
-            context.finish(StopReason.END, how_it_ended(damaged, held_back))
+            context.finish(StopReason.END, completion_message(damaged, held_back))
             return
         context.error = next((topic.error for topic in failed if topic.error is not None), None)
         reason = StopReason.DELETED if context.error is None else StopReason.FAILED

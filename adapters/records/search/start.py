@@ -11,9 +11,9 @@ from concurrent.futures import Future
 from contextlib import asynccontextmanager
 from dataclasses import replace
 
-from ktui.adapters.records.reading.record_buffer import Handover, Keeper
+from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
 from ktui.adapters.records.reading.run import TailContext
-from ktui.adapters.records.reading.start import TailedCluster, look_around, with_rack
+from ktui.adapters.records.reading.start import TailedCluster, fetch_nearby_records, with_rack
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.running_tail import OnView
 from ktui.adapters.records.search.context import SearchContext
@@ -28,12 +28,12 @@ async def start_search(cluster: TailedCluster, spec: TailSpec, on_view: OnView) 
 
 
 @asynccontextmanager
-async def searched(cluster: TailedCluster, spec: TailSpec) -> AsyncIterator[tuple[Search, Handover]]:
+async def open_search(cluster: TailedCluster, spec: TailSpec) -> AsyncIterator[tuple[Search, RecordQueue]]:
     """Run a search in the background for the duration of the context, yielding it and its queue of matches.
 
     This is the counterpart of `handed_over`. Unconsumed matches can still be read from the queue afterwards.
     """
-    receiver = Handover()
+    receiver = RecordQueue()
     search = Search(cluster, SearchContext(with_rack(spec, cluster.target), receiver))
     task = asyncio.create_task(search.run(), name=f"search in {spec.topic}")
     task.add_done_callback(lambda _: receiver.close())
@@ -73,9 +73,9 @@ class LiveSearch:
     ) -> Future[tuple[Record, ...]]:
         """Fetch the record at an offset in `topic`, together with its neighbours in the partition."""
         context = self._search.state.topics.get(topic) or TailContext(
-            replace(self._spec, topic=topic), Handover()
+            replace(self._spec, topic=topic), RecordQueue()
         )
-        return look_around(self._loop, self._cluster, context, (partition, offset), (before, after))
+        return fetch_nearby_records(self._loop, self._cluster, context, (partition, offset), (before, after))
 
     def stop(self) -> None:
         self._call_on_loop(self._cancel_task)
@@ -83,7 +83,7 @@ class LiveSearch:
     def _start_search(self, spec: TailSpec, revision: int) -> None:
         """Start a new search task whose snapshots carry the given filter revision."""
         context = SearchContext(
-            with_rack(spec, self._cluster.target), Keeper(spec.kept_bytes, spec.longest_value)
+            with_rack(spec, self._cluster.target), RecordBuffer(spec.kept_bytes, spec.longest_value)
         )
         context.filter_revision = revision
         self._spec = spec

@@ -8,12 +8,12 @@ from typing import Final
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.topic_patterns import matches
 
-MOST_TOPICS: Final = 500
-MOST_FOLLOWED: Final = 50
+MAX_SEARCH_TOPICS: Final = 500
+MAX_FOLLOWED_TOPICS: Final = 50
 """The maximum number of topics to follow. Each one keeps a connection to each of its leaders."""
 
 
-def is_several(text: str) -> bool:
+def is_multi_topic(text: str) -> bool:
     """Return whether the text is a list or pattern. A topic name cannot contain a comma or a wildcard."""
     return "," in text or is_pattern(text)
 
@@ -23,12 +23,12 @@ def is_pattern(word: str) -> bool:
     return "*" in word or "?" in word
 
 
-def words_of(text: str) -> list[str]:
+def split_topic_list(text: str) -> list[str]:
     """Split a comma-separated list into unique, non-empty topic names and patterns."""
     return list(dict.fromkeys(word for part in text.split(",") if (word := part.strip())))
 
 
-def topics_of(text: str, known: Iterable[str]) -> list[str]:
+def match_topics(text: str, known: Iterable[str]) -> list[str]:
     """Return the known topics that match a list of names and patterns, in the order of that list.
 
     A pattern skips topics that start with `_` unless it does too, as a shell skips dotfiles. Raises ConfigError
@@ -36,7 +36,7 @@ def topics_of(text: str, known: Iterable[str]) -> list[str]:
     """
     names = sorted(known)
     found: dict[str, None] = {}
-    for entry in words_of(text):
+    for entry in split_topic_list(text):
         matching = [name for name in names if _matches_topic(entry, name)]
         if not matching:
             message = (
@@ -44,19 +44,19 @@ def topics_of(text: str, known: Iterable[str]) -> list[str]:
                 if is_pattern(entry)
                 else f"Topic {entry} does not exist, or you are not authorized to describe it"
             )
-            raise NoSuchTopics(message)
+            raise NoMatchingTopicsError(message)
         found |= dict.fromkeys(matching)
     if not found:
         raise ConfigError("no topic specified")
-    if len(found) > MOST_TOPICS:
+    if len(found) > MAX_SEARCH_TOPICS:
         raise ConfigError(
-            f"{text} matches {len(found):,} topics, but ktui can search at most {MOST_TOPICS}. Use a narrower "
+            f"{text} matches {len(found):,} topics, but ktui can search at most {MAX_SEARCH_TOPICS}. Use a narrower "
             "pattern, such as order*."
         )
     return list(found)
 
 
-class NoSuchTopics(ConfigError):
+class NoMatchingTopicsError(ConfigError):
     """Raised when a topic name or pattern matches nothing.
 
     Without this error, a typo would look like a topic that a record never reached.

@@ -10,9 +10,9 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.batches.builder import BatchBuilder
 from ktui.adapters.client.producer import Producer, ProducerBatch
 from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.common.errors import AdapterError, UnknownOutcome
-from ktui.adapters.records.partitioning.partitioners import partition_of
-from ktui.adapters.records.writing.new_records import NOTHING_LANDED, NewRecord, ProduceResult
+from ktui.adapters.common.errors import AdapterError, UnknownOutcomeError
+from ktui.adapters.records.partitioning.partitioners import partition_for_key
+from ktui.adapters.records.writing.new_records import EMPTY_PRODUCE_RESULT, NewRecord, ProduceResult
 from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
 
 BATCH_BYTES: Final = 64 << 10
@@ -38,7 +38,7 @@ class BufferedWriter:
     """A batching writer that preserves record order per partition. Call `start` first and `close` last, on one
     event loop.
 
-    Every method except `close` raises RequestError if the cluster rejected records, UnknownOutcome if records
+    Every method except `close` raises RequestError if the cluster rejected records, UnknownOutcomeError if records
     may or may not have been stored, and another AdapterError if they could not be sent. After an error nothing
     more is sent, and `landed` and `first_unwritten` show how far the writer got.
     """
@@ -119,7 +119,7 @@ class BufferedWriter:
         if record.partition is not None:
             return record.partition
         if record.key is not None:
-            return partition_of("murmur2", record.key, self._count)
+            return partition_for_key("murmur2", record.key, self._count)
         return self._keyless[self._turn % len(self._keyless)]
 
     def _append(self, partition: int, record: NewRecord) -> bool:
@@ -178,7 +178,7 @@ class BufferedWriter:
         for partition, queue in [*self._queues.items()]:
             batch = queue[0].batch
             if batch.is_acknowledged:
-                landed = self._landed.get(partition, NOTHING_LANDED)
+                landed = self._landed.get(partition, EMPTY_PRODUCE_RESULT)
                 self._landed[partition] = landed.plus(batch.base_offset, batch.records.count)
                 self._buffered_bytes -= queue.popleft().size
                 if not queue:
@@ -193,11 +193,11 @@ class BufferedWriter:
 
 
 def _batch_error(batch: ProducerBatch) -> AdapterError:
-    """Return the error for a failed batch, which is UnknownOutcome if its records may have been stored."""
+    """Return the error for a failed batch, which is UnknownOutcomeError if its records may have been stored."""
     assert batch.error is not None
     if not batch.may_be_stored:
         return batch.error
-    return UnknownOutcome(
+    return UnknownOutcomeError(
         f"Records were sent to {batch.topic.name} but not acknowledged ({str(batch.error).rstrip('.')}). "
         "They may or may not have been stored."
     )

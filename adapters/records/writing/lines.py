@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.exact_json import FieldTwice, parse_json
-from ktui.adapters.common.text_files import UTF_8_MARK, is_utf_16
+from ktui.adapters.common.exact_json import DuplicateFieldError, parse_json
+from ktui.adapters.common.text_files import UTF_8_BOM, is_utf_16
 from ktui.adapters.records.writing.new_records import Header, NewRecord
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
@@ -19,7 +19,7 @@ from ktui.frozen import frozen
 if TYPE_CHECKING:
     from ktui.adapters.records.encoding.topic_encoders import TopicEncoders
 
-LONGEST_LINE: Final = 256 << 20
+MAX_LINE_BYTES: Final = 256 << 20
 """The maximum length of an input line. No broker would accept a larger record."""
 _FIELDS: Final = frozenset(
     (
@@ -46,7 +46,7 @@ _KEEP_BYTES_HINT: Final = "or use --keep-bytes to write the bytes unchanged"
 
 @method_aliases(longest="max_line_bytes", record="parse_line")
 @frozen
-class TextLines:
+class TextLineParser:
     """A parser that turns each line of text into a record value.
 
     If a separator is set, the text before its first occurrence is the key.
@@ -66,8 +66,8 @@ class TextLines:
     def max_line_bytes(self, largest_record: int) -> int:
         """Return the length of the longest line that could yield a record of `largest_record` bytes."""
         if self.encoders is not None:
-            return LONGEST_LINE
-        return largest_record + len(self.separator or b"") + len(UTF_8_MARK) + len(b"\r")
+            return MAX_LINE_BYTES
+        return largest_record + len(self.separator or b"") + len(UTF_8_BOM) + len(b"\r")
 
     def parse_line(self, line: bytes, number: int) -> NewRecord | None:
         """Parse a line into a record, or return None for a blank line where a key or JSON value is expected.
@@ -106,7 +106,7 @@ class TextLines:
 
 @method_aliases(longest="max_line_bytes", record="parse_line")
 @frozen
-class JsonLines:
+class JsonLineParser:
     """A parser for lines in the format of `ktui tail --json`, which skips blank lines.
 
     A key or partition set here overrides the one in each line, and headers are appended to the line's own.
@@ -123,7 +123,7 @@ class JsonLines:
     def max_line_bytes(self, largest_record: int) -> int:
         """Return the global line limit, because a line's `decoded` field can be many times the size of the record."""
         del largest_record
-        return LONGEST_LINE
+        return MAX_LINE_BYTES
 
     def parse_line(self, line: bytes, number: int) -> NewRecord | None:
         """Parse a JSON line into a record, or return None if it is blank. Raises ConfigError if the line is invalid."""
@@ -132,7 +132,7 @@ class JsonLines:
             return None
         try:
             document = parse_json(line)
-        except FieldTwice as error:
+        except DuplicateFieldError as error:
             raise ConfigError(f"line {number}: {error}") from None
         except (ValueError, RecursionError) as error:
             reason = "each record must be on a single line (use `jq -c`)" if line.strip() == b"{" else error
@@ -207,7 +207,7 @@ def _encode_part(
     return _json_to_bytes(document.get(part), f'"{part}"')
 
 
-InputLines = TextLines | JsonLines
+LineParser = TextLineParser | JsonLineParser
 
 
 def _json_option_hint(line: bytes) -> str:
@@ -244,7 +244,7 @@ def _strip_file_markers(line: bytes, number: int, alternative: str = "") -> byte
                 "the input is UTF-16. Save it as UTF-8, for example with "
                 f"`iconv -f UTF-16 -t UTF-8 FILE`{suffix}"
             )
-        line = line.removeprefix(UTF_8_MARK)
+        line = line.removeprefix(UTF_8_BOM)
     return line.removesuffix(b"\r")
 
 

@@ -24,7 +24,7 @@ class NewRecord:
     """The input line number, starting at 1, or 0 if the record did not come from a line."""
 
 
-def at_line(number: int) -> str:
+def line_prefix(number: int) -> str:
     """Return the `line N: ` prefix for an error message, or "" if the number is 0."""
     return f"line {number}: " if number else ""
 
@@ -46,4 +46,4 @@ class ProduceResult:
         return ProduceResult(self.records + records, first if self.first is None else self.first, last)
 
 
-NOTHING_LANDED = ProduceResult(0, None, None)
+EMPTY_PRODUCE_RESULT = ProduceResult(0, None, None)

@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.client.batches.builder import BATCH_HEADER_BYTES, BatchBuilder
-from ktui.adapters.client.protocol.compression import MOST_INFLATED
+from ktui.adapters.client.protocol.compression import MAX_DECOMPRESSED_BYTES
 from ktui.adapters.common.errors import RequestError
-from ktui.adapters.records.writing.new_records import NewRecord, at_line
+from ktui.adapters.records.writing.new_records import NewRecord, line_prefix
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -19,7 +19,7 @@ _MAX_FRAMING_BYTES: Final = 100
 """An upper bound on the bytes that surround the key and value of a record without headers."""
 
 
-class RecordTooLarge(RequestError):
+class RecordTooLargeError(RequestError):
     """Raised instead of sending a record that exceeds the topic's size limit."""
 
     def __init__(self, text: str) -> None:
@@ -39,7 +39,7 @@ class SizeLimit:
     @property
     def uncompressed_bytes(self) -> int:
         """Return the size of the largest record that may fit once compressed. ktui could not read a larger one back."""
-        return max(self.bytes, MOST_INFLATED) if self.allows_compression else self.bytes
+        return max(self.bytes, MAX_DECOMPRESSED_BYTES) if self.allows_compression else self.bytes
 
     def needs_compression(self, record: NewRecord) -> bool:
         """Return whether the record exceeds the limit without compression."""
@@ -49,23 +49,23 @@ class SizeLimit:
         ) > self.bytes
 
     def check(self, record: NewRecord) -> None:
-        """Raise RecordTooLarge if the record does not fit. This may compress it, which can take seconds."""
+        """Raise RecordTooLargeError if the record does not fit. This may compress it, which can take seconds."""
         if not self.needs_compression(record):
             return
         size = batch_size(record)
         may_fit = size <= self.uncompressed_bytes
         if not (may_fit and fits_compressed(record, self.bytes)):
             even = ", even when compressed" if may_fit else ""
-            raise RecordTooLarge(
-                f"{at_line(record.number)}a record of {size:,} bytes is too large{even}: {self.reason}"
+            raise RecordTooLargeError(
+                f"{line_prefix(record.number)}a record of {size:,} bytes is too large{even}: {self.reason}"
             )
 
-    def too_large_error(self, number: int, what: str) -> RecordTooLarge:
+    def too_large_error(self, number: int, what: str) -> RecordTooLargeError:
         """Return the error for input that is too large. `what` is a phrase such as "a line of 2,000,000 bytes"."""
-        return RecordTooLarge(f"{at_line(number)}{what} is too large: {self.reason}")
+        return RecordTooLargeError(f"{line_prefix(number)}{what} is too large: {self.reason}")
 
 
-def limit_of(topic: str, known: int | None, otherwise: int | None) -> SizeLimit:
+def record_size_limit(topic: str, known: int | None, otherwise: int | None) -> SizeLimit:
     """Return the topic's limit: `known` if its max.message.bytes could be read, else `otherwise`, else 1 MiB.
 
     `otherwise` is --max-record-size. Like max.request.size in Java's producer, it applies before compression.
@@ -81,7 +81,7 @@ def limit_of(topic: str, known: int | None, otherwise: int | None) -> SizeLimit:
 
 def fits_compressed(record: NewRecord, limit: int) -> bool:
     """Return whether compression brings a batch with only this record within the limit. Call it in a thread."""
-    if batch_size(record) > MOST_INFLATED:
+    if batch_size(record) > MAX_DECOMPRESSED_BYTES:
         return False
     batch = BatchBuilder()
     batch.append(record.key, record.value, record.headers, record.timestamp_ms)

@@ -49,7 +49,7 @@ def is_recording(temporary: Path) -> bool:
     return (temporary / _NAME_FILE).exists()
 
 
-def keep_recorded(temporary: Path) -> None:
+def cache_recorded_archive(temporary: Path) -> None:
     """Move the class archive of a cleanly stopped server into the cache, if the server wrote one."""
     name, recorded = temporary / _NAME_FILE, temporary / _RECORDED_FILE
     if not (name.exists() and recorded.exists()):

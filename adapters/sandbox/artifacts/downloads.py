@@ -18,7 +18,7 @@ from typing import Any, Final
 
 import platformdirs
 
-from ktui.adapters.sandbox.errors import ExtraMissing, SandboxError
+from ktui.adapters.sandbox.errors import MissingExtraError, SandboxError
 from ktui.adapters.sandbox.locked_jars import LockedJar, locked_jars
 from ktui.adapters.sandbox.nodes.lock_files import locked
 from ktui.frozen import frozen
@@ -40,16 +40,16 @@ _SYSTEM_CA_BUNDLES: Final = (
 
 def class_path(release: str, progress: Progress) -> tuple[Path, ...]:
     """Return the paths of a release's verified jars, downloading any that are missing."""
-    return fetched(locked_jars(release), release, progress)
+    return ensure_jars(locked_jars(release), release, progress)
 
 
-def fetched(jars: Sequence[LockedJar], release: str, progress: Progress) -> tuple[Path, ...]:
+def ensure_jars(jars: Sequence[LockedJar], release: str, progress: Progress) -> tuple[Path, ...]:
     """Return the cached paths of `jars`, downloading any that are missing.
 
     `release` is the name used in progress messages. A lock prevents concurrent processes from downloading a jar
     twice.
     """
-    folder = cache_folder()
+    folder = jar_cache_dir()
     if _missing_jars(jars, folder):
         folder.mkdir(parents=True, exist_ok=True)
         with locked(folder / ".lock"):
@@ -59,12 +59,12 @@ def fetched(jars: Sequence[LockedJar], release: str, progress: Progress) -> tupl
     return tuple(folder / jar.path for jar in jars)
 
 
-def cache_folder() -> Path:
+def jar_cache_dir() -> Path:
     """Return the user's jar cache directory, which has Maven's layout."""
     return Path(platformdirs.user_cache_dir("ktui")) / "jars"
 
 
-def trust_what_the_system_trusts(environment: MutableMapping[str, str]) -> None:
+def use_system_ca_bundle(environment: MutableMapping[str, str]) -> None:
     """Point `REQUESTS_CA_BUNDLE` at the system's CA bundle, unless a bundle is already configured.
 
     The resolver's HTTP library would otherwise use its own CA list instead of the administrator's.
@@ -83,7 +83,7 @@ def _missing_jars(jars: Sequence[LockedJar], folder: Path) -> list[LockedJar]:
 def _download_jars(jars: Sequence[LockedJar], release: str, folder: Path, progress: Progress) -> None:
     """Download jars into the cache concurrently, reporting progress. The first failure cancels the rest."""
     settings = _load_jgo_settings()
-    trust_what_the_system_trusts(os.environ)
+    use_system_ca_bundle(os.environ)
     progress(f"downloading {release}: {len(jars)} jars")
     with (
         tempfile.TemporaryDirectory(dir=folder, prefix=".incoming-") as incoming,
@@ -146,12 +146,12 @@ def _download_jar(jar: LockedJar, source: _JarSource, folder: Path) -> None:
 def _load_jgo_settings() -> Any:
     """Load the user's jgo settings, which list extra repositories and a local one to search first.
 
-    Raises `ExtraMissing` if jgo is not installed.
+    Raises `MissingExtraError` if jgo is not installed.
     """
     try:
         from jgo.config import GlobalSettings
     except ImportError as error:
-        raise ExtraMissing("downloading Kafka for the sandbox") from error
+        raise MissingExtraError("downloading Kafka for the sandbox") from error
     return GlobalSettings.load()
 
 

@@ -13,7 +13,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.sandbox.connect.worker_properties import connectors_folder, replicas_in
+from ktui.adapters.sandbox.connect.worker_properties import connect_replication_factor, connector_files_dir
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.spec import HOST, Role
 from ktui.adapters.sandbox.state import SandboxState
@@ -31,7 +31,7 @@ _REBALANCE_TIMEOUT_S: Final = 60.0
 _PAUSE_S: Final = 0.2
 
 
-def make_connectors(data_dir: Path, state: SandboxState) -> None:
+def create_sample_connectors(data_dir: Path, state: SandboxState) -> None:
     """Create the sample connectors and their input file, if the sandbox has workers but no connectors.
 
     Raises SandboxError if a worker rejects a request or does not respond.
@@ -39,13 +39,13 @@ def make_connectors(data_dir: Path, state: SandboxState) -> None:
     workers = state.nodes_with_role(Role.CONNECT)
     if not workers or _request(workers[0].port, "GET", "/connectors"):
         return
-    directory = connectors_folder(data_dir, state)
+    directory = connector_files_dir(data_dir, state)
     directory.mkdir(parents=True, exist_ok=True)
     lines = (
         f"shipment {1_000 + number} to {_CITIES[number % len(_CITIES)]}\n" for number in range(_LINE_COUNT)
     )
     (directory / "shipments.txt").write_text("".join(lines), encoding="ascii")
-    for name, config in _connector_configs(directory, replicas_in(state)).items():
+    for name, config in _connector_configs(directory, connect_replication_factor(state)).items():
         _request(workers[0].port, "PUT", f"/connectors/{name}/config", config)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.sandbox.layout import data_folder, servers_of
+from ktui.adapters.sandbox.layout import node_data_dir, role_addresses
 from ktui.adapters.sandbox.properties import properties_text
 from ktui.adapters.sandbox.spec import HOST, Role
 from ktui.adapters.sandbox.state import Node, SandboxState
@@ -31,7 +31,7 @@ worker's tasks stay unassigned.
 def worker_properties(data_dir: Path, state: SandboxState, node: Node) -> str:
     """Return the text of a Connect worker's properties file. Keys and values default to JSON."""
     settings: dict[str, object] = {
-        "bootstrap.servers": servers_of(state, Role.BROKER),
+        "bootstrap.servers": role_addresses(state, Role.BROKER),
         "group.id": "connect",
         "listeners": f"http://{HOST}:{node.port}",
         "rest.advertised.host.name": HOST,
@@ -40,23 +40,23 @@ def worker_properties(data_dir: Path, state: SandboxState, node: Node) -> str:
         "status.storage.partitions": 1,
         "config.providers": "file",
         "config.providers.file.class": "org.apache.kafka.common.config.provider.FileConfigProvider",
-        "config.providers.file.param.allowed.paths": connectors_folder(data_dir, state),
+        "config.providers.file.param.allowed.paths": connector_files_dir(data_dir, state),
         **_SHORT_TIMEOUTS,
     }
     for kind in ("offset", "config", "status"):
         settings[f"{kind}.storage.topic"] = f"connect-{kind}"
-        settings[f"{kind}.storage.replication.factor"] = replicas_in(state)
+        settings[f"{kind}.storage.replication.factor"] = connect_replication_factor(state)
     for part in ("key", "value"):
         settings[f"{part}.converter"] = "org.apache.kafka.connect.json.JsonConverter"
         settings[f"{part}.converter.schemas.enable"] = "false"
     return properties_text({name: str(value) for name, value in settings.items()})
 
 
-def replicas_in(state: SandboxState) -> int:
+def connect_replication_factor(state: SandboxState) -> int:
     """Return the replication factor for Connect's topics: the number of brokers, up to three."""
     return min(_MAX_REPLICAS, len(state.nodes_with_role(Role.BROKER)))
 
 
-def connectors_folder(data_dir: Path, state: SandboxState) -> Path:
+def connector_files_dir(data_dir: Path, state: SandboxState) -> Path:
     """Return the directory of the files that connectors read and write. All workers share it."""
-    return data_folder(data_dir, state.nodes_with_role(Role.CONNECT)[0])
+    return node_data_dir(data_dir, state.nodes_with_role(Role.CONNECT)[0])

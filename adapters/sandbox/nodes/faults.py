@@ -7,13 +7,13 @@ from typing import Final
 
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.nodes import processes
-from ktui.adapters.sandbox.nodes.processes import Life
-from ktui.adapters.sandbox.state import Node, Process, SandboxState
+from ktui.adapters.sandbox.nodes.processes import ProcessState
+from ktui.adapters.sandbox.state import Node, ProcessIdentity, SandboxState
 
 _SIGNAL_TIMEOUT_S: Final = 5.0
 
 
-def node_named(state: SandboxState, name: str) -> Node:
+def find_node(state: SandboxState, name: str) -> Node:
     """Return the node with this name. Raises SandboxError, listing the valid names, if there is none."""
     for node in state.nodes:
         if node.name == name:
@@ -22,9 +22,9 @@ def node_named(state: SandboxState, name: str) -> Node:
     raise SandboxError(f"there is no node {name!r} in this sandbox; its nodes are {names}")
 
 
-def life(node: Node) -> Life:
+def node_process_state(node: Node) -> ProcessState:
     """Return whether the node's process is running, suspended or gone."""
-    return processes.life_of(node.process)
+    return processes.process_state(node.process)
 
 
 def kill(node: Node) -> None:
@@ -36,17 +36,17 @@ def kill(node: Node) -> None:
 def hang(node: Node) -> None:
     """Suspend the node with SIGSTOP. Its connections stay open, but it stops responding."""
     process = _require_process(node)
-    processes.send(process, signal.SIGSTOP)
+    processes.send_signal(process, signal.SIGSTOP)
     processes.wait_until_suspended(process, _SIGNAL_TIMEOUT_S)
 
 
 def resume(node: Node) -> None:
     """Resume a suspended node with SIGCONT. A running node is not affected."""
-    processes.send(_require_process(node), signal.SIGCONT)
+    processes.send_signal(_require_process(node), signal.SIGCONT)
 
 
-def _require_process(node: Node) -> Process:
+def _require_process(node: Node) -> ProcessIdentity:
     """Return the node's process. Raises SandboxError if it has none."""
-    if node.process is None or life(node) is Life.GONE:
+    if node.process is None or node_process_state(node) is ProcessState.GONE:
         raise SandboxError(f"{node.name} is not running; start it with the `restart` fault")
     return node.process

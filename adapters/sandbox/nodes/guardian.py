@@ -14,13 +14,13 @@ from pathlib import Path
 
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.nodes import processes
-from ktui.adapters.sandbox.state import Process, load_state
+from ktui.adapters.sandbox.state import ProcessIdentity, load_state
 
 
 class GuardianPipe:
     """The owner's handle to a guardian process. Keep it while the servers run, and `close` it afterwards."""
 
-    def __init__(self, data_dir: Path, owner: Process) -> None:
+    def __init__(self, data_dir: Path, owner: ProcessIdentity) -> None:
         self.owner = owner
         read_end, self._write_end = os.pipe()
         command = [sys.executable, "-m", __name__, str(data_dir), str(owner.pid), owner.started]
@@ -44,16 +44,16 @@ class GuardianPipe:
             self._guardian.wait()
 
 
-def watch(data_dir: Path, owner: Process) -> None:
+def watch(data_dir: Path, owner: ProcessIdentity) -> None:
     """Wait until standard input is closed, then kill the servers that `owner` left running."""
     while os.read(0, 1024):
         pass
     with contextlib.suppress(SandboxError):
         state = load_state(data_dir)
         if state is None or state.owner == owner:
-            for process in processes.servers_by_folder().get(data_dir, ()):
+            for process in processes.servers_by_data_dir().get(data_dir, ()):
                 processes.kill(process)
 
 
 if __name__ == "__main__":
-    watch(Path(sys.argv[1]), Process(pid=int(sys.argv[2]), started=sys.argv[3]))
+    watch(Path(sys.argv[1]), ProcessIdentity(pid=int(sys.argv[2]), started=sys.argv[3]))

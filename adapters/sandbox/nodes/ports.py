@@ -20,8 +20,8 @@ from ktui.adapters.sandbox.nodes.lock_files import locked
 from ktui.adapters.sandbox.spec import HOST
 from ktui.adapters.sandbox.state import STATE_FILE
 
-FIRST: Final = 20_000
-LAST: Final = 29_999
+FIRST_PORT: Final = 20_000
+LAST_PORT: Final = 29_999
 _EPHEMERAL_RANGE_FILE: Final = Path("/proc/sys/net/ipv4/ip_local_port_range")
 _MIN_RANGE_SIZE: Final = 200
 
@@ -58,14 +58,14 @@ def _read_claims(registry: Path) -> dict[str, list[int]]:
 def _choose_free_ports(count: int, taken: set[int]) -> tuple[int, ...]:
     """Pick `count` free ports outside `taken`, from a random start. Raises SandboxError if there are too few."""
     last = _last_port()
-    start = random.randint(FIRST, last)
+    start = random.randint(FIRST_PORT, last)
     chosen: list[int] = []
-    for port in (*range(start, last + 1), *range(FIRST, start)):
+    for port in (*range(start, last + 1), *range(FIRST_PORT, start)):
         if port not in taken and _is_free(port):
             chosen.append(port)
             if len(chosen) == count:
                 return tuple(chosen)
-    raise SandboxError(f"cannot find {count} free ports between {FIRST} and {last} on {HOST}")
+    raise SandboxError(f"cannot find {count} free ports between {FIRST_PORT} and {last} on {HOST}")
 
 
 def _last_port() -> int:
@@ -73,9 +73,9 @@ def _last_port() -> int:
     try:
         first_ephemeral = int(_EPHEMERAL_RANGE_FILE.read_text().split()[0])
     except (OSError, ValueError, IndexError):
-        return LAST
-    last = min(LAST, first_ephemeral - 1)
-    return last if last - FIRST >= _MIN_RANGE_SIZE else LAST
+        return LAST_PORT
+    last = min(LAST_PORT, first_ephemeral - 1)
+    return last if last - FIRST_PORT >= _MIN_RANGE_SIZE else LAST_PORT
 
 
 def _is_free(port: int) -> bool:

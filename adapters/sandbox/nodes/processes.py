@@ -13,7 +13,7 @@ from enum import Enum, auto
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.sandbox.state import Process
+from ktui.adapters.sandbox.state import ProcessIdentity
 from ktui.frozen import frozen
 
 TERMINATE: Final = signal.SIGTERM
@@ -29,7 +29,7 @@ _PROC: Final = Path("/proc")
 _POLL_INTERVAL_S: Final = 0.02
 
 
-class Life(Enum):
+class ProcessState(Enum):
     """The state of a process: running, suspended or gone."""
 
     RUNNING = auto()
@@ -42,10 +42,10 @@ class _ProcessInfo:
     """The start time and state of a process, as the operating system reports them."""
 
     started: str
-    life: Life
+    life: ProcessState
 
 
-def spawn(command: list[str], log: Path, environment: Mapping[str, str]) -> Process:
+def spawn(command: list[str], log: Path, environment: Mapping[str, str]) -> ProcessIdentity:
     """Start a process in its own session, with no input, and with its output appended to `log`."""
     flags = os.O_WRONLY | os.O_CREAT | os.O_APPEND
     pid = os.posix_spawn(
@@ -61,61 +61,61 @@ def spawn(command: list[str], log: Path, environment: Mapping[str, str]) -> Proc
         setsigmask=(),
         setsigdef=(signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGPIPE),
     )
-    return identify(pid) or Process(pid=pid, started="ended at once")
+    return identify(pid) or ProcessIdentity(pid=pid, started="ended at once")
 
 
-def identify(pid: int) -> Process | None:
+def identify(pid: int) -> ProcessIdentity | None:
     """Return the identity of the process that currently has this PID, or None if there is none."""
     info = _read_process_info(pid)
-    return None if info is None else Process(pid=pid, started=info.started)
+    return None if info is None else ProcessIdentity(pid=pid, started=info.started)
 
 
-def life_of(process: Process | None) -> Life:
+def process_state(process: ProcessIdentity | None) -> ProcessState:
     """Return whether a process is running, suspended or gone. An exited child process is reaped."""
     if process is None:
-        return Life.GONE
+        return ProcessState.GONE
     with contextlib.suppress(ChildProcessError):
         os.waitpid(process.pid, os.WNOHANG)
     info = _read_process_info(process.pid)
     if info is None or info.started != process.started:
-        return Life.GONE
+        return ProcessState.GONE
     return info.life
 
 
-def send(process: Process, number: signal.Signals) -> None:
+def send_signal(process: ProcessIdentity, number: signal.Signals) -> None:
     """Send a signal to the process, unless it has exited or its PID has been reused."""
-    if life_of(process) is not Life.GONE:
+    if process_state(process) is not ProcessState.GONE:
         with contextlib.suppress(ProcessLookupError):
             os.kill(process.pid, number)
 
 
-def wait_until_gone(process: Process, timeout_s: float) -> bool:
+def wait_until_gone(process: ProcessIdentity, timeout_s: float) -> bool:
     """Wait for the process to exit, and return whether it did within the timeout."""
-    return wait(lambda: life_of(process) is Life.GONE, timeout_s)
+    return wait_for_condition(lambda: process_state(process) is ProcessState.GONE, timeout_s)
 
 
-def wait_until_suspended(process: Process, timeout_s: float) -> bool:
+def wait_until_suspended(process: ProcessIdentity, timeout_s: float) -> bool:
     """Wait for the process to be suspended or to exit, and return whether it did within the timeout."""
-    return wait(lambda: life_of(process) is not Life.RUNNING, timeout_s)
+    return wait_for_condition(lambda: process_state(process) is not ProcessState.RUNNING, timeout_s)
 
 
-def kill(process: Process) -> None:
+def kill(process: ProcessIdentity) -> None:
     """Send SIGKILL to the process, and wait up to ten seconds for it to exit."""
-    send(process, signal.SIGKILL)
+    send_signal(process, signal.SIGKILL)
     wait_until_gone(process, 10.0)
 
 
-def servers_by_folder() -> dict[Path, list[Process]]:
+def servers_by_data_dir() -> dict[Path, list[ProcessIdentity]]:
     """Return the server processes of all of this user's sandboxes, grouped by data directory."""
-    found: dict[Path, list[Process]] = {}
+    found: dict[Path, list[ProcessIdentity]] = {}
     for pid, directory in _find_marked_processes():
         process = identify(pid)
-        if process and life_of(process) is not Life.GONE:
+        if process and process_state(process) is not ProcessState.GONE:
             found.setdefault(Path(directory), []).append(process)
     return found
 
 
-def wait(condition: Callable[[], bool], timeout_s: float) -> bool:
+def wait_for_condition(condition: Callable[[], bool], timeout_s: float) -> bool:
     """Poll `condition` until it is true, and return whether that happened within the timeout."""
     deadline = time.monotonic() + timeout_s
     while not condition():
@@ -145,15 +145,15 @@ def _read_info_from_ps(pid: int) -> _ProcessInfo | None:
     return _ProcessInfo(columns[1].strip(), _parse_state_code(columns[0])) if len(columns) == 2 else None
 
 
-def _parse_state_code(letter: str) -> Life:
-    """Convert a process state letter from /proc or `ps` to a `Life`."""
+def _parse_state_code(letter: str) -> ProcessState:
+    """Convert a process state letter from /proc or `ps` to a `ProcessState`."""
     match letter[:1]:
         case "Z" | "X" | "x":
-            return Life.GONE
+            return ProcessState.GONE
         case "T" | "t":
-            return Life.SUSPENDED
+            return ProcessState.SUSPENDED
         case _:
-            return Life.RUNNING
+            return ProcessState.RUNNING
 
 
 def _find_marked_processes() -> Iterator[tuple[int, str]]:

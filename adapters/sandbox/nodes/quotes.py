@@ -14,13 +14,15 @@ _MAX_FALLBACK_LINES: Final = 10
 _MAX_LINE_LENGTH: Final = 300
 
 
-def quote(log: Path, since: int = 0) -> str:
+def error_excerpt(log: Path, since: int = 0) -> str:
     """Return the last error lines after byte `since` of a log, indented and followed by the log's path.
 
     If there are no error lines, use the last lines instead.
     """
     lines = [
-        line for line in written(log, since).splitlines() if line.strip() and not _STACK_FRAME.match(line)
+        line
+        for line in read_log_tail(log, since).splitlines()
+        if line.strip() and not _STACK_FRAME.match(line)
     ]
     error_lines = list(dict.fromkeys(line for line in lines if _ERROR_PATTERN.search(line)))[
         -_MAX_ERROR_LINES:
@@ -29,7 +31,7 @@ def quote(log: Path, since: int = 0) -> str:
     return "".join(f"\n    {line[:_MAX_LINE_LENGTH]}" for line in chosen) + f"\n    (full log: {log})"
 
 
-def written(log: Path, since: int = 0) -> str:
+def read_log_tail(log: Path, since: int = 0) -> str:
     """Return up to the last 64 KiB after byte `since` of a log, or an empty string if it cannot be read."""
     try:
         with log.open("rb") as file:
@@ -40,7 +42,7 @@ def written(log: Path, since: int = 0) -> str:
         return ""
 
 
-def size_of(log: Path) -> int:
+def log_size(log: Path) -> int:
     """Return the size of a log, which is where the next server's output will start, or 0 if it is missing."""
     try:
         return log.stat().st_size

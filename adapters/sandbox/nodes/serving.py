@@ -20,13 +20,13 @@ def brokers_known_to(port: int) -> frozenset[int]:
     The set is empty if the broker does not respond or knows no controller yet.
     """
     try:
-        response = ask(port, struct.pack(">i", len(_EMPTY_METADATA_REQUEST)) + _EMPTY_METADATA_REQUEST)
+        response = send_frame(port, struct.pack(">i", len(_EMPTY_METADATA_REQUEST)) + _EMPTY_METADATA_REQUEST)
         return _parse_broker_ids(response)
     except (OSError, struct.error, EOFError):
         return frozenset()
 
 
-def accepts(port: int) -> bool:
+def is_listening(port: int) -> bool:
     """Return whether a local port accepts TCP connections."""
     try:
         with socket.create_connection((HOST, port), _TIMEOUT_S):
@@ -35,7 +35,7 @@ def accepts(port: int) -> bool:
         return False
 
 
-def zookeeper_serves(port: int) -> bool:
+def is_zookeeper_ready(port: int) -> bool:
     """Return whether the ZooKeeper server on `port` responds and is part of a quorum."""
     try:
         with socket.create_connection((HOST, port), _TIMEOUT_S) as connection:
@@ -46,7 +46,7 @@ def zookeeper_serves(port: int) -> bool:
     return b"Mode: " in response
 
 
-def worker_serves(port: int) -> bool:
+def is_worker_ready(port: int) -> bool:
     """Return whether the Connect worker on `port` responds, which it does once it has joined its group."""
     connection = http.client.HTTPConnection(HOST, port, timeout=_TIMEOUT_S)
     try:
@@ -58,7 +58,7 @@ def worker_serves(port: int) -> bool:
         connection.close()
 
 
-def ask(port: int, request: bytes) -> bytes:
+def send_frame(port: int, request: bytes) -> bytes:
     """Send a Kafka request frame to a PLAINTEXT port, and return the response without its length prefix.
 
     Raises OSError or EOFError if the connection fails.

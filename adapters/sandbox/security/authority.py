@@ -51,7 +51,7 @@ authorityKeyIdentifier = keyid
 
 
 @frozen
-class Leaf:
+class CertificateSpec:
     """The description of a certificate to issue. Its key and chain are written to `<file>.pem`."""
 
     file: str
@@ -64,7 +64,7 @@ class Leaf:
 
 
 @method_aliases(make="create")
-class Authority:
+class CertificateAuthority:
     """A certificate authority that is stored in its own directory, which only its owner can read."""
 
     def __init__(self, folder: Path) -> None:
@@ -82,7 +82,7 @@ class Authority:
             "-days", "3650", "-keyout", "authority.key", "-out", "authority.pem",
         )  # fmt: skip
 
-    def issue(self, leaf: Leaf) -> Path:
+    def issue(self, leaf: CertificateSpec) -> Path:
         """Issue a key and certificate, and return the path of the PEM file that holds the key and the chain."""
         now = datetime.now(UTC)
         first, last = (

@@ -10,8 +10,8 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.nodes.processes import wait
-from ktui.adapters.sandbox.nodes.serving import ask
+from ktui.adapters.sandbox.nodes.processes import wait_for_condition
+from ktui.adapters.sandbox.nodes.serving import send_frame
 
 _ITERATIONS: Final = 4_096
 _RETRY_TIMEOUT_S: Final = 30.0
@@ -24,7 +24,7 @@ _RESULTS_POSITION: Final = 9
 """The position of the results in a response, after the correlation ID, the empty tags and the throttle time."""
 
 
-def make_users(ports: Sequence[int], passwords: Mapping[str, str]) -> None:
+def create_scram_users(ports: Sequence[int], passwords: Mapping[str, str]) -> None:
     """Set these users' passwords for both SCRAM mechanisms. Raises SandboxError if no broker accepts them in time.
 
     With ZooKeeper, only the controller handles the request, so every broker is tried.
@@ -33,7 +33,7 @@ def make_users(ports: Sequence[int], passwords: Mapping[str, str]) -> None:
         # KRaft allows each user only once per request, even with different mechanisms.
         body = _encode_request(passwords, mechanism_id, hash_name)
         # A broker that has just started may respond too slowly on a busy machine. Repeating an upsert is harmless.
-        if not wait(partial(_try_each_broker, ports, body), _RETRY_TIMEOUT_S):
+        if not wait_for_condition(partial(_try_each_broker, ports, body), _RETRY_TIMEOUT_S):
             raise SandboxError(
                 f"no broker accepted the passwords of the sandbox's users within {_RETRY_TIMEOUT_S:g} s"
             )
@@ -47,7 +47,7 @@ def _try_each_broker(ports: Sequence[int], body: bytes) -> bool:
 def _try_broker(port: int, body: bytes) -> bool:
     """Send the request to one broker, and return whether it succeeded for all users."""
     try:
-        return _is_success(ask(port, struct.pack(">i", len(body)) + body))
+        return _is_success(send_frame(port, struct.pack(">i", len(body)) + body))
     except (OSError, EOFError, IndexError, struct.error):
         return False
 

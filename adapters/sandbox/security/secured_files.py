@@ -13,22 +13,22 @@ from pathlib import Path
 from typing import Any, Final
 
 from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.listeners import ADMIN, FOLDER, GUEST, MECHANISMS, listens_on
+from ktui.adapters.sandbox.listeners import ADMIN, FOLDER, GUEST, MECHANISMS, listener_ports
 from ktui.adapters.sandbox.properties import properties_text
-from ktui.adapters.sandbox.security.authority import Authority, Leaf
-from ktui.adapters.sandbox.spec import HOST, Role, Security, Way
+from ktui.adapters.sandbox.security.authority import CertificateAuthority, CertificateSpec
+from ktui.adapters.sandbox.spec import HOST, ConnectionMethod, Role, SandboxSecurity
 from ktui.adapters.sandbox.state import SandboxState
 
 _PASSWORDS_FILE: Final = "passwords.json"
 """The file that is written last, so its presence shows that the directory is complete."""
 _LOCAL_HOSTS: Final = (f"IP:{HOST}", "DNS:localhost")
 _CERTIFICATES: Final = (
-    Leaf("server", "server", _LOCAL_HOSTS),
-    Leaf("ending", "server", _LOCAL_HOSTS, first_day=-60, last_day=5),
-    Leaf("expired", "server", _LOCAL_HOSTS, first_day=-60, last_day=-2),
-    Leaf("misnamed", "elsewhere.example", ("DNS:elsewhere.example",)),
-    Leaf("client", ADMIN),
-    Leaf("client-expired", ADMIN, first_day=-60, last_day=-2),
+    CertificateSpec("server", "server", _LOCAL_HOSTS),
+    CertificateSpec("ending", "server", _LOCAL_HOSTS, first_day=-60, last_day=5),
+    CertificateSpec("expired", "server", _LOCAL_HOSTS, first_day=-60, last_day=-2),
+    CertificateSpec("misnamed", "elsewhere.example", ("DNS:elsewhere.example",)),
+    CertificateSpec("client", ADMIN),
+    CertificateSpec("client-expired", ADMIN, first_day=-60, last_day=-2),
 )
 _LISTENER_BY_METHOD: Final = {
     "tls": "TLS",
@@ -43,16 +43,16 @@ _LISTENER_BY_METHOD: Final = {
 _TOKEN_LIFETIME_S: Final = 10 * 365 * 86_400
 
 
-def prepare(data_dir: Path, state: SandboxState) -> None:
+def ensure_security_files(data_dir: Path, state: SandboxState) -> None:
     """Create a secured sandbox's CA, certificates, passwords and client properties, unless they exist.
 
     Raises SandboxError if the certificates cannot be created.
     """
     directory = data_dir / FOLDER
-    if state.security is Security.PLAINTEXT or (directory / _PASSWORDS_FILE).exists():
+    if state.security is SandboxSecurity.PLAINTEXT or (directory / _PASSWORDS_FILE).exists():
         return
     shutil.rmtree(directory, ignore_errors=True)
-    authority = Authority(directory)
+    authority = CertificateAuthority(directory)
     authority.create()
     for leaf in _CERTIFICATES:
         authority.issue(leaf)
@@ -66,11 +66,11 @@ def prepare(data_dir: Path, state: SandboxState) -> None:
     _write_private_file(directory / _PASSWORDS_FILE, json.dumps(passwords))
 
 
-def passwords_of(data_dir: Path, state: SandboxState) -> dict[str, str]:
+def read_passwords(data_dir: Path, state: SandboxState) -> dict[str, str]:
     """Return the passwords by user name, or an empty dict for an unsecured sandbox. Raises SandboxError if they
     cannot be read.
     """
-    if state.security is Security.PLAINTEXT:
+    if state.security is SandboxSecurity.PLAINTEXT:
         return {}
     try:
         passwords: dict[str, str] = json.loads((data_dir / FOLDER / _PASSWORDS_FILE).read_bytes())
@@ -79,20 +79,20 @@ def passwords_of(data_dir: Path, state: SandboxState) -> dict[str, str]:
     return passwords
 
 
-def ways_of(data_dir: Path, state: SandboxState) -> tuple[Way, ...]:
+def connection_methods(data_dir: Path, state: SandboxState) -> tuple[ConnectionMethod, ...]:
     """Return the ways in which clients can connect, other than PLAINTEXT."""
-    if state.security is Security.PLAINTEXT:
+    if state.security is SandboxSecurity.PLAINTEXT:
         return ()
     return tuple(
-        Way(name, servers_of_listener(state, listener), data_dir / FOLDER / f"{name}.properties")
+        ConnectionMethod(name, listener_addresses(state, listener), data_dir / FOLDER / f"{name}.properties")
         for name, listener in _LISTENER_BY_METHOD.items()
     )
 
 
-def servers_of_listener(state: SandboxState, listener: str) -> str:
+def listener_addresses(state: SandboxState, listener: str) -> str:
     """Return the addresses of one listener on all brokers, as `host:port,host:port`."""
     return ",".join(
-        f"{HOST}:{listens_on(state, node)[listener]}" for node in state.nodes_with_role(Role.BROKER)
+        f"{HOST}:{listener_ports(state, node)[listener]}" for node in state.nodes_with_role(Role.BROKER)
     )
 
 

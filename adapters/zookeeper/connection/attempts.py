@@ -15,25 +15,25 @@ from dataclasses import dataclass
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep, ZooKeeperFailed
-from ktui.adapters.routes.route import HopFailed, Route
-from ktui.adapters.routes.sockets import without_delay
-from ktui.adapters.zookeeper.connection.read_ahead import ReadAhead
+from ktui.adapters.common.errors import ConnectError, ConnectStep, ZooKeeperConnectError
+from ktui.adapters.routes.route import Tunnel, TunnelError
+from ktui.adapters.routes.sockets import enable_nodelay
+from ktui.adapters.zookeeper.connection.read_ahead import BufferedSocket
 from ktui.aliases import method_aliases
 
 _STEP_ORDER: Final = list(ConnectStep)
-CONNECT_S: Final = 3.0
+CONNECT_TIMEOUT_S: Final = 3.0
 _VERSION: Final = re.compile(rb"Zookeeper version: (\d+)\.(\d+)")
 
 
 @method_aliases(under_way="timeout_error", version_of_peer="fetch_peer_version")
-class Attempts:
+class ConnectAttempts:
     """The progress and failures of one session's connection attempts.
 
     Each attribute is replaced as a whole, so no lock is needed.
     """
 
-    def __init__(self, tls: ssl.SSLContext | None, via: Route | None = None) -> None:
+    def __init__(self, tls: ssl.SSLContext | None, via: Tunnel | None = None) -> None:
         self.tls = tls
         self.via = via
         self.rounds = 0
@@ -41,11 +41,11 @@ class Attempts:
         self.progress: DialStep | None = None
         self.peer: tuple[tuple[str, int], str] | None = None
         """The socket address and host name of the last server that was reached."""
-        self._failures: dict[Address, ConnectFailed] = {}
+        self._failures: dict[Address, ConnectError] = {}
         self._trying_since: float | None = None
 
     @property
-    def failure(self) -> ConnectFailed | None:
+    def failure(self) -> ConnectError | None:
         """Return the failure that got furthest, with a count of the other failed addresses, or None if none failed."""
         failures = list(self._failures.values())
         if not failures:
@@ -57,14 +57,16 @@ class Attempts:
             if other_count
             else ""
         )
-        return ZooKeeperFailed(furthest.address, furthest.step, furthest.reason + suffix)
+        return ZooKeeperConnectError(furthest.address, furthest.step, furthest.reason + suffix)
 
-    def timeout_error(self) -> ConnectFailed | None:
+    def timeout_error(self) -> ConnectError | None:
         """Return the error to report if the current attempt timed out now, or None if no attempt is in progress."""
         progress = self.progress
         if progress is None:
             return None
-        return ZooKeeperFailed(str(progress.address), progress.step, silence_at(progress.step))
+        return ZooKeeperConnectError(
+            str(progress.address), progress.step, describe_dial_timeout(progress.step)
+        )
 
     def begin(self, address: Address, step: ConnectStep) -> None:
         """Record that a connection step has started for an address."""
@@ -83,9 +85,9 @@ class Attempts:
         if progress is not None:
             if self.via is not None:
                 error = self.via.explain_error(progress.address, error)
-            step = ConnectStep.CONNECT if isinstance(error, HopFailed) else progress.step
-            reason = reason_of(error, step, is_tls=self.tls is not None)
-            failure = ZooKeeperFailed(str(progress.address), step, reason)
+            step = ConnectStep.CONNECT if isinstance(error, TunnelError) else progress.step
+            reason = describe_dial_error(error, step, is_tls=self.tls is not None)
+            failure = ZooKeeperConnectError(str(progress.address), step, reason)
             self._failures = {**self._failures, progress.address: failure}
 
     def succeeded(self, sockaddr: tuple[str, int], name: str) -> None:
@@ -108,11 +110,11 @@ class Attempts:
         """Query the last server reached for its major and minor version, or return None if unknown. This blocks."""
         return None if self.peer is None else server_version(*self.peer, self.tls, self.via)
 
-    def connect(self, sockaddr: tuple[str, int], name: str) -> ReadAhead:
+    def connect(self, sockaddr: tuple[str, int], name: str) -> BufferedSocket:
         """Open and return a buffered socket, on the session's thread. Raises OSError."""
         sock = dial(sockaddr, name, self.tls, self.via, at_step=self.at_step)
         self.at_step(ConnectStep.PROTOCOL)
-        return ReadAhead(sock)
+        return BufferedSocket(sock)
 
 
 # Blocking helpers that connect to a ZooKeeper server, for use on a session's own threads.
@@ -129,19 +131,19 @@ def dial(
     sockaddr: tuple[str, int],
     name: str,
     tls: ssl.SSLContext | None,
-    via: Route | None = None,
+    via: Tunnel | None = None,
     *,
     at_step: Callable[[ConnectStep], None] = lambda step: None,
 ) -> socket.socket:
     """Open a socket to a server, with a TLS handshake if `tls` is given. Raises OSError, including ssl.SSLError."""
     at_step(ConnectStep.CONNECT)
     if via is None:
-        sock = socket.create_connection(sockaddr, CONNECT_S)
+        sock = socket.create_connection(sockaddr, CONNECT_TIMEOUT_S)
     else:
-        sock = via.open(Address(name, sockaddr[1]), CONNECT_S)
-        sock.settimeout(CONNECT_S)
+        sock = via.open(Address(name, sockaddr[1]), CONNECT_TIMEOUT_S)
+        sock.settimeout(CONNECT_TIMEOUT_S)
     try:
-        without_delay(sock)
+        enable_nodelay(sock)
         if tls is not None:
             at_step(ConnectStep.TLS)
             sock = tls.wrap_socket(sock, server_hostname=name)
@@ -152,10 +154,10 @@ def dial(
 
 
 def server_version(
-    sockaddr: tuple[str, int], name: str, tls: ssl.SSLContext | None, via: Route | None
+    sockaddr: tuple[str, int], name: str, tls: ssl.SSLContext | None, via: Tunnel | None
 ) -> tuple[int, int] | None:
     """Return a server's major and minor version from the `srvr` command, or None if the command is unavailable."""
-    response, deadline = b"", time.monotonic() + CONNECT_S
+    response, deadline = b"", time.monotonic() + CONNECT_TIMEOUT_S
     with contextlib.suppress(OSError), dial(sockaddr, name, tls, via) as sock:
         sock.sendall(b"srvr")
         while (match := _VERSION.search(response)) is None and time.monotonic() < deadline:
@@ -167,7 +169,7 @@ def server_version(
     return None
 
 
-def reason_of(error: BaseException, step: ConnectStep, *, is_tls: bool) -> str:
+def describe_dial_error(error: BaseException, step: ConnectStep, *, is_tls: bool) -> str:
     """Return a short explanation of why a connection attempt failed at `step`."""
     if isinstance(error, ssl.SSLCertVerificationError):
         return f"the server's certificate was rejected: {error.verify_message or error}"
@@ -176,7 +178,7 @@ def reason_of(error: BaseException, step: ConnectStep, *, is_tls: bool) -> str:
     if isinstance(error, ConnectionRefusedError):
         return "connection refused"
     if isinstance(error, TimeoutError):
-        return silence_at(step)
+        return describe_dial_timeout(step)
     if step is ConnectStep.TLS and "ALERT" in (getattr(error, "reason", None) or ""):
         return "the server aborted the handshake; the client certificate may be missing or untrusted"
     if step is ConnectStep.TLS:
@@ -191,7 +193,7 @@ def reason_of(error: BaseException, step: ConnectStep, *, is_tls: bool) -> str:
     return str(error) or type(error).__name__
 
 
-def silence_at(step: ConnectStep) -> str:
+def describe_dial_timeout(step: ConnectStep) -> str:
     """Return a short explanation of a timeout at the given connection step."""
     if step is ConnectStep.NAME:
         return "the DNS server is not responding"

@@ -8,11 +8,11 @@ from collections import deque
 from collections.abc import Callable
 from typing import Any, Final
 
-AT_ONCE: Final = 2_000
+DELIVERY_BATCH_SIZE: Final = 2_000
 """The number of changed paths delivered before yielding to the event loop. A burst can have tens of thousands."""
 
 
-class AnswerToLoop:
+class LoopAsyncResult:
     """A stand-in for kazoo's AsyncResult that delivers the response on the event loop."""
 
     __slots__ = ("_deliver", "_loop")
@@ -58,7 +58,7 @@ class ChangedPaths:
         """Pass one batch of queued paths to the callback, and schedule another call if more remain."""
         # Clear the flag before draining, so that a path added afterwards wakes the loop again.
         self._is_scheduled = False
-        for _ in range(AT_ONCE):
+        for _ in range(DELIVERY_BATCH_SIZE):
             if not self._paths:
                 return
             self._on_path(self._paths.popleft())
@@ -66,7 +66,7 @@ class ChangedPaths:
         self._loop.call_soon(self._deliver)
 
 
-def settle(question: asyncio.Future[Any], answer: Any, error: Exception | None) -> None:
+def resolve_future(question: asyncio.Future[Any], answer: Any, error: Exception | None) -> None:
     """Set a future's result or exception, unless it is already done. Call this on the event loop."""
     if question.done():
         return

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.common.addresses import Address, parse_addresses, separate
+from ktui.adapters.common.addresses import Address, parse_addresses, split_addresses
 from ktui.adapters.common.errors import ConfigError
 from ktui.frozen import frozen
 
@@ -37,7 +37,7 @@ def parse_ensemble(text: str, what: str) -> Ensemble:
         raise ConfigError(
             f"{what}: the chroot must appear once, after the last address: HOST:PORT,HOST:PORT/CHROOT"
         )
-    addresses = parse_addresses(",".join(map(_with_default_port, separate(servers))), what)
+    addresses = parse_addresses(",".join(map(_with_default_port, split_addresses(servers))), what)
     return Ensemble(addresses, _parse_chroot(chroot, what))
 
 

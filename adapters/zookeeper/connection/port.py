@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from enum import StrEnum
 from typing import Protocol
 
-from ktui.adapters.common.errors import ConnectFailed
+from ktui.adapters.common.errors import ConnectError
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.wire import ZNode
 from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
@@ -39,14 +39,14 @@ class ZkSession(Protocol):
     def state(self) -> SessionState: ...
 
     @property
-    def failure(self) -> ConnectFailed | None:
+    def failure(self) -> ConnectError | None:
         """Return the error of the last connection attempt, or None while connected."""
 
     @property
     def failed_rounds(self) -> int:
         """Return how many times all addresses have failed since the last connection."""
 
-    def timeout_error(self) -> ConnectFailed:
+    def timeout_error(self) -> ConnectError:
         """Return the error to report if the current connection attempt timed out now."""
 
     @property

@@ -10,14 +10,14 @@ from typing import Any, Final
 
 from ktui.aliases import method_aliases
 
-PIECE: Final = 1 << 18
-LENGTH: Final = 4
+READ_BUFFER_BYTES: Final = 1 << 18
+LENGTH_PREFIX_BYTES: Final = 4
 """The size of the length prefix before each frame."""
-FRAMES_AT_ONCE: Final = 50
+MAX_FRAMES_PER_POLL: Final = 50
 """The number of buffered frames that are consumed before queued requests are sent."""
 
 
-class ReadAhead:
+class BufferedSocket:
     """A socket wrapper that reads ahead in large chunks. It has only the methods that a session's thread uses."""
 
     def __init__(self, sock: socket.socket) -> None:
@@ -30,7 +30,7 @@ class ReadAhead:
         """Return up to `most` bytes, or b"" at the end of the stream. An empty buffer is refilled from the socket."""
         if self._position == len(self._buffer):
             self._buffer, self._position = b"", 0
-            self._buffer = self._sock.recv(max(most, PIECE))
+            self._buffer = self._sock.recv(max(most, READ_BUFFER_BYTES))
         data = self._buffer[self._position : self._position + most]
         self._position += len(data)
         return data
@@ -41,7 +41,7 @@ class ReadAhead:
 
     def has_frame(self) -> bool:
         """Return whether the next frame is fully buffered. Call this only between frames."""
-        start = self._position + LENGTH
+        start = self._position + LENGTH_PREFIX_BYTES
         length = int.from_bytes(self._buffer[self._position : start], "big")
         return start + length <= len(self._buffer)
 
@@ -59,7 +59,7 @@ class ReadAhead:
 
 
 @method_aliases(of="select")
-class Readiness:
+class SocketSelector:
     """A replacement for `select` that accounts for buffered data, for the one thread that reads frames.
 
     Watches deliver thousands of small frames at once. Most are consumed without a system call, because each
@@ -73,8 +73,8 @@ class Readiness:
         self, readers: Sequence[Any], writers: Sequence[Any], timeout_s: float | None
     ) -> tuple[list[Any], list[Any]]:
         """Return the sockets that are ready to read and those ready to write. Buffered bytes count as readable."""
-        buffered = [reader for reader in readers if isinstance(reader, ReadAhead) and reader.pending()]
-        if self._skipped_polls < FRAMES_AT_ONCE and any(reader.has_frame() for reader in buffered):
+        buffered = [reader for reader in readers if isinstance(reader, BufferedSocket) and reader.pending()]
+        if self._skipped_polls < MAX_FRAMES_PER_POLL and any(reader.has_frame() for reader in buffered):
             self._skipped_polls += 1
             return buffered, []
         self._skipped_polls = 0

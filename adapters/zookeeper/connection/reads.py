@@ -7,7 +7,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from typing import Final
 
-from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupported
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.port import SessionState
 from ktui.adapters.zookeeper.connection.wire import (
@@ -16,17 +16,17 @@ from ktui.adapters.zookeeper.connection.wire import (
     AddWatch,
     MultiRead,
     ZNode,
-    children_of,
-    joined,
-    node_of,
+    build_multi_read_response,
+    decode_children,
+    decode_get_data,
 )
 
-SINGLE_WINDOW: Final = 100
+MAX_SINGLE_READS_IN_FLIGHT: Final = 100
 """The limit of concurrent reads on servers without multiRead. A server allows 1,000 across all clients."""
-NAMES_AT_ONCE: Final = 10_000
+DECODE_BATCH_SIZE: Final = 10_000
 
 
-class Reads(ABC):
+class ZNodeReader(ABC):
     """A base class that implements a session's read operations on top of abstract request methods.
 
     The request methods take full paths and return futures of raw bytes, or of None if the znode does not exist.
@@ -66,7 +66,7 @@ class Reads(ABC):
         while True:
             response = await self._request_data(full_path, watch=watch)
             if response is not None:
-                return node_of(response)
+                return decode_get_data(response)
             if not watch or await self._request_exists(full_path, watch=True) is None:
                 return None
 
@@ -91,7 +91,7 @@ class Reads(ABC):
         """
         self._require_connection()
         if not paths:
-            return joined(())
+            return build_multi_read_response(())
         if not self._has_multi_read:
             return await self._read_individually(paths)
         return await self._send_if_supported(MultiRead(paths, self._ensemble.chroot))
@@ -111,7 +111,7 @@ class Reads(ABC):
         """
         try:
             return await self._request_extended(request) or b""
-        except NotSupported:
+        except NotSupportedError:
             self._has_multi_read, self._was_unsupported = False, True
             raise NoResponseError(
                 "ZooKeeper is older than 3.6, so znodes will be read one at a time"
@@ -120,10 +120,10 @@ class Reads(ABC):
     async def _read_individually(self, paths: Sequence[str]) -> bytes:
         """Read znodes with one getData request each, and combine the results into a multiRead response."""
         responses: list[bytes | int] = []
-        for start in range(0, len(paths), SINGLE_WINDOW):
-            window = paths[start : start + SINGLE_WINDOW]
+        for start in range(0, len(paths), MAX_SINGLE_READS_IN_FLIGHT):
+            window = paths[start : start + MAX_SINGLE_READS_IN_FLIGHT]
             responses += await asyncio.gather(*(self._read_single(path) for path in window))
-        return joined(responses)
+        return build_multi_read_response(responses)
 
     async def _read_single(self, path: str) -> bytes | int:
         """Return the raw getData response for a znode, or the error code NO_NODE or NO_AUTH."""
@@ -141,10 +141,10 @@ class Reads(ABC):
 
 async def _decode_child_names(response: bytes) -> list[str]:
     """Decode the names in a getChildren response, yielding to the event loop between batches."""
-    names, offset = children_of(response, most=NAMES_AT_ONCE)
+    names, offset = decode_children(response, most=DECODE_BATCH_SIZE)
     batch = names
-    while len(batch) == NAMES_AT_ONCE:
+    while len(batch) == DECODE_BATCH_SIZE:
         await asyncio.sleep(0)
-        batch, offset = children_of(response, offset, NAMES_AT_ONCE)
+        batch, offset = decode_children(response, offset, DECODE_BATCH_SIZE)
         names = names + batch
     return names

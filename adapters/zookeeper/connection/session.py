@@ -36,25 +36,25 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
-    ConnectFailed,
+    ConnectError,
     ConnectStep,
     NoResponseError,
-    ZooKeeperFailed,
+    ZooKeeperConnectError,
 )
-from ktui.adapters.zookeeper.connection.attempts import Attempts
-from ktui.adapters.zookeeper.connection.crossing import AnswerToLoop, ChangedPaths, settle
+from ktui.adapters.zookeeper.connection.attempts import ConnectAttempts
+from ktui.adapters.zookeeper.connection.crossing import ChangedPaths, LoopAsyncResult, resolve_future
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.port import SessionState
-from ktui.adapters.zookeeper.connection.read_ahead import ReadAhead, Readiness
-from ktui.adapters.zookeeper.connection.reads import Reads
-from ktui.adapters.zookeeper.connection.translate import translated
+from ktui.adapters.zookeeper.connection.read_ahead import BufferedSocket, SocketSelector
+from ktui.adapters.zookeeper.connection.reads import ZNodeReader
+from ktui.adapters.zookeeper.connection.translate import translate_zookeeper_error
 from ktui.adapters.zookeeper.connection.wire import (
     NO_AUTH,
     NO_NODE,
     READ_REQUESTS,
     AddWatch,
     MultiRead,
-    changed_path,
+    decode_watch_path,
 )
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl
@@ -64,10 +64,10 @@ logging.getLogger("kazoo").addHandler(logging.NullHandler())
 logging.getLogger("kazoo").setLevel(logging.ERROR)  # Each failed attempt is already shown as a fault.
 log = logging.getLogger(__name__)
 
-CLOSE_S: Final = 0.3
+CLOSE_TIMEOUT_S: Final = 0.3
 """The longest time that closing a session waits for the server."""
-CHROOT_AGAIN_S: Final = 1.0
-PROBE_S: Final = 3.0
+CHROOT_RETRY_INTERVAL_S: Final = 1.0
+PROBE_TIMEOUT_S: Final = 3.0
 MULTI_READ_SINCE: Final = (3, 6)
 Sockets = Sequence[Any]
 
@@ -90,12 +90,12 @@ class _GetChildren(_RawResponseMixin, GetChildren2): ...  # type: ignore[misc]
 class _ThreadingHandler(SequentialThreadingHandler):  # type: ignore[misc]
     """A kazoo threading handler that uses buffered sockets and logs thread errors instead of printing them."""
 
-    def __init__(self, connect: Callable[[tuple[str, int], str], ReadAhead]) -> None:
+    def __init__(self, connect: Callable[[tuple[str, int], str], BufferedSocket]) -> None:
         super().__init__()
         self._connect = connect
-        self._readiness = Readiness()
+        self._readiness = SocketSelector()
 
-    def create_connection(self, address: tuple[str, int], hostname: str, **_: object) -> ReadAhead:
+    def create_connection(self, address: tuple[str, int], hostname: str, **_: object) -> BufferedSocket:
         """Open a buffered socket to a server for kazoo."""
         return self._connect(address, hostname)
 
@@ -127,7 +127,11 @@ class _TrackingConnectionHandler(ConnectionHandler):  # type: ignore[misc]
     """A kazoo connection handler that records the progress of connection attempts and forwards watch events."""
 
     def __init__(
-        self, client: KazooClient, attempts: Attempts, on_change: Callable[[str], None], sasl: ZkSasl | None
+        self,
+        client: KazooClient,
+        attempts: ConnectAttempts,
+        on_change: Callable[[str], None],
+        sasl: ZkSasl | None,
     ) -> None:
         super().__init__(
             client, client._conn_retry.copy(), logger=client.logger, sasl_options=sasl and _sasl_options(sasl)
@@ -137,7 +141,7 @@ class _TrackingConnectionHandler(ConnectionHandler):  # type: ignore[misc]
 
     def _read_watch_event(self, buffer: bytes, offset: int) -> None:
         """Forward the path of every watch event. kazoo's own method forwards only the watches that it set itself."""
-        self._on_change(changed_path(buffer, offset))
+        self._on_change(decode_watch_path(buffer, offset))
 
     def _expand_client_hosts(self) -> list[tuple[str, Any, int]]:
         """Resolve the servers to (host, IP address, port) tuples, and record DNS failures."""
@@ -192,7 +196,7 @@ def _sasl_options(sasl: ZkSasl) -> dict[str, str]:
 
 
 def _create_client(
-    ensemble: Ensemble, config: ZkConfig, attempts: Attempts, on_change: Callable[[str], None]
+    ensemble: Ensemble, config: ZkConfig, attempts: ConnectAttempts, on_change: Callable[[str], None]
 ) -> KazooClient:
     """Create an unstarted kazoo client that retries forever and uses this module's handlers."""
     threads = _ThreadingHandler(attempts.connect)
@@ -210,7 +214,7 @@ def _create_client(
 
 
 @method_aliases(under_way="timeout_error")
-class KazooSession(Reads):
+class KazooSession(ZNodeReader):
     """A `ZkSession` implemented with kazoo. Create and use it on a single event loop."""
 
     def __init__(
@@ -225,7 +229,7 @@ class KazooSession(Reads):
         self._config = config
         self._on_state = on_state
         self._loop = asyncio.get_running_loop()
-        self._attempts = Attempts(config.tls.context() if config.tls else None, config.via)
+        self._attempts = ConnectAttempts(config.tls.context() if config.tls else None, config.via)
         chroot = self._ensemble.chroot
         changes = ChangedPaths(self._loop, lambda path: on_change(path.removeprefix(chroot) or "/"))
         self._client = _create_client(ensemble, config, self._attempts, changes.put)
@@ -233,7 +237,7 @@ class KazooSession(Reads):
         self._pending_requests: dict[asyncio.Future[Any], float] = {}
         self._setup_task: asyncio.Task[None] | None = None
         self._started_at: float | None = None
-        self._no_chroot: ConnectFailed | None = None
+        self._no_chroot: ConnectError | None = None
         self._missed_chroot = 0
         self._is_closed = False
         self.heard_at: float | None = None
@@ -255,10 +259,10 @@ class KazooSession(Reads):
         if self._setup_task is not None:
             self._setup_task.cancel()
         for future in list(self._pending_requests):
-            settle(future, None, NoResponseError("the ZooKeeper session was closed"))
+            resolve_future(future, None, NoResponseError("the ZooKeeper session was closed"))
         if self._started_at is not None:
             closing = daemon_thread.start(self._stop_client, "zookeeper good-bye")
-            await asyncio.wait([closing], timeout=CLOSE_S)
+            await asyncio.wait([closing], timeout=CLOSE_TIMEOUT_S)
 
     def _stop_client(self) -> None:
         """Stop and close the kazoo client, ignoring errors. This call blocks."""
@@ -267,7 +271,7 @@ class KazooSession(Reads):
             self._client.close()
 
     @property
-    def failure(self) -> ConnectFailed | None:
+    def failure(self) -> ConnectError | None:
         """Return the error of the last connection attempt, or None while connected."""
         return self._no_chroot or self._attempts.failure
 
@@ -283,9 +287,9 @@ class KazooSession(Reads):
         progress = self._attempts.progress
         return progress.since if progress else self._started_at
 
-    def timeout_error(self) -> ConnectFailed:
+    def timeout_error(self) -> ConnectError:
         """Return the error to report if the current connection attempt timed out now."""
-        no_response = ZooKeeperFailed(str(self._ensemble), ConnectStep.CONNECT, "no response")
+        no_response = ZooKeeperConnectError(str(self._ensemble), ConnectStep.CONNECT, "no response")
         return self._attempts.timeout_error() or no_response
 
     def _forward_kazoo_state(self, state: str) -> None:
@@ -333,9 +337,9 @@ class KazooSession(Reads):
         with contextlib.suppress(AuthorizationError):
             while await self._request_exists(self._ensemble.path("/"), watch=False) is None:
                 reason = f"the chroot {self._ensemble.chroot} does not exist in this ZooKeeper ensemble"
-                self._no_chroot = ZooKeeperFailed(str(self._ensemble), ConnectStep.PROTOCOL, reason)
+                self._no_chroot = ZooKeeperConnectError(str(self._ensemble), ConnectStep.PROTOCOL, reason)
                 self._missed_chroot += 1
-                await asyncio.sleep(CHROOT_AGAIN_S)
+                await asyncio.sleep(CHROOT_RETRY_INTERVAL_S)
         self._no_chroot, self._missed_chroot = None, 0
 
     async def _probe_multi_read(self) -> bool:
@@ -347,7 +351,7 @@ class KazooSession(Reads):
         if isinstance(version, tuple):
             return version >= MULTI_READ_SINCE
         (_, port), name = peer
-        return await may_multi_read(Ensemble((Address(name, port),)), self._config)
+        return await supports_multi_read(Ensemble((Address(name, port),)), self._config)
 
     # -- requests ---------------------------------------------------------------------------------------
 
@@ -377,7 +381,7 @@ class KazooSession(Reads):
         future: asyncio.Future[Any] = self._loop.create_future()
         self._pending_requests[future] = time.monotonic()
         self._client._call(
-            request, AnswerToLoop(self._loop, partial(self._complete_request, future, request))
+            request, LoopAsyncResult(self._loop, partial(self._complete_request, future, request))
         )
         return future
 
@@ -390,12 +394,12 @@ class KazooSession(Reads):
         if error is None or code in (NO_NODE, NO_AUTH):
             self.heard_at = time.monotonic()
         if error is None or code == NO_NODE:
-            settle(future, None if error else response, None)
+            resolve_future(future, None if error else response, None)
         else:
-            settle(
+            resolve_future(
                 future,
                 None,
-                translated(
+                translate_zookeeper_error(
                     error, getattr(request, "path", ""), is_zookeepers=isinstance(error, KazooException)
                 ),
             )
@@ -411,13 +415,13 @@ class _ProbeSession(KazooSession):
             self._set_state(SessionState.CONNECTED)
 
 
-async def may_multi_read(server: Ensemble, config: ZkConfig) -> bool:
+async def supports_multi_read(server: Ensemble, config: ZkConfig) -> bool:
     """Return whether a server supports multiRead, by sending one in a disposable session."""
     state_changed = asyncio.Event()
     probe = _ProbeSession(server, config, lambda state: state_changed.set())
     probe.start()
     try:
-        async with asyncio.timeout(PROBE_S):
+        async with asyncio.timeout(PROBE_TIMEOUT_S):
             await state_changed.wait()
     except TimeoutError:
         return False

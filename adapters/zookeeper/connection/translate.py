@@ -11,7 +11,7 @@ from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     NoResponseError,
-    NotSupported,
+    NotSupportedError,
     ProtocolError,
     RequestError,
 )
@@ -23,7 +23,7 @@ not read-only.
 """
 
 
-def translated(error: Exception, path: str, *, is_zookeepers: bool) -> AdapterError:
+def translate_zookeeper_error(error: Exception, path: str, *, is_zookeepers: bool) -> AdapterError:
     """Return the `AdapterError` for an error from a ZooKeeper request on `path`.
 
     An error has a `code` if a server sent it. Without a code, it comes from the client library
@@ -33,7 +33,7 @@ def translated(error: Exception, path: str, *, is_zookeepers: bool) -> AdapterEr
     if code == NO_AUTH:
         return AuthorizationError(NO_AUTH, "NO_AUTH", f"{path} is hidden by a ZooKeeper ACL")
     if code == UNIMPLEMENTED:
-        return NotSupported("this ZooKeeper version does not support the request")
+        return NotSupportedError("this ZooKeeper version does not support the request")
     if code is None and not is_zookeepers:
         return ProtocolError(f"malformed response from ZooKeeper: {error!r}")
     if code is None or code in CONNECTION_CODES:

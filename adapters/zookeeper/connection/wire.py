@@ -85,7 +85,7 @@ class MultiRead:
         return "\0".join([*operations, ""]).encode("latin-1") + END
 
     def deserialize(self, answer: bytes, offset: int) -> bytes:
-        """Return the raw response body, for `nodes_of` to decode."""
+        """Return the raw response body, for `decode_nodes` to decode."""
         return answer[offset:]
 
 
@@ -106,7 +106,7 @@ class AddWatch:
         return answer[offset:]
 
 
-def changed_path(event: bytes, offset: int) -> str:
+def decode_watch_path(event: bytes, offset: int) -> str:
     """Return the path in the watch event at `offset`. Raises ProtocolError if the event is malformed."""
     try:
         _, _, length = _EVENT.unpack_from(event, offset)
@@ -115,12 +115,12 @@ def changed_path(event: bytes, offset: int) -> str:
         raise ProtocolError(f"malformed watch event from ZooKeeper: {error}") from error
 
 
-def nodes_of(answer: bytes, offset: int = 0) -> list[ZNode]:
+def decode_nodes(answer: bytes, offset: int = 0) -> list[ZNode]:
     """Decode all znodes of a multiRead response from `offset`, in request order. Raises ProtocolError."""
-    return some_nodes(answer, offset)[0]
+    return decode_node_batch(answer, offset)[0]
 
 
-def some_nodes(answer: bytes, offset: int = 0, most: int = -1) -> tuple[list[ZNode], int]:
+def decode_node_batch(answer: bytes, offset: int = 0, most: int = -1) -> tuple[list[ZNode], int]:
     """Decode up to `most` znodes of a multiRead response, and return them with the next offset.
 
     Raises ProtocolError if the response is malformed.
@@ -153,7 +153,7 @@ def _unpack_nodes(response: bytes, offset: int, limit: int) -> tuple[list[ZNode]
     return nodes, offset
 
 
-def node_of(answer: bytes) -> ZNode:
+def decode_get_data(answer: bytes) -> ZNode:
     """Decode a getData response into a `ZNode`."""
     (length,) = _INT.unpack_from(answer, 0)
     stop = _INT.size + max(length, 0)
@@ -161,7 +161,7 @@ def node_of(answer: bytes) -> ZNode:
     return ZNode(answer[_INT.size : stop], version, czxid, mzxid, 0, mtime, pzxid)
 
 
-def joined(answers: Iterable[bytes | int]) -> bytes:
+def build_multi_read_response(answers: Iterable[bytes | int]) -> bytes:
     """Combine single getData results (raw bytes or error codes) into one multiRead response."""
     parts: list[bytes] = []
     for response in answers:
@@ -173,7 +173,7 @@ def joined(answers: Iterable[bytes | int]) -> bytes:
     return b"".join(parts)
 
 
-def children_of(answer: bytes, offset: int = _INT.size, most: int = -1) -> tuple[list[str], int]:
+def decode_children(answer: bytes, offset: int = _INT.size, most: int = -1) -> tuple[list[str], int]:
     """Decode up to `most` names of a getChildren response from `offset`, and return them with the next offset.
 
     The last name is followed only by the 68 bytes of the znode's stat.

@@ -15,19 +15,19 @@ from typing import Final
 
 from ktui.adapters.authentication.key_stores import StorePurpose, read_pem_store
 from ktui.adapters.authentication.security import TlsSettings
-from ktui.adapters.authentication.tls import context_of
+from ktui.adapters.authentication.tls import create_ssl_context
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import (
     PropertyEntry,
+    normalize_key,
+    normalize_value,
     parse_properties,
-    plain_key,
-    plain_value,
     read_properties,
 )
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
-from ktui.adapters.routes.route import Route
-from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl, sasl_of
+from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl, parse_zk_sasl
 from ktui.frozen import frozen
 
 _TRUE: Final = frozenset({"true"})
@@ -60,7 +60,7 @@ class ZkTls:
             key_password_name="zookeeper.ssl.keystore.password",
             source=self.identity or self.trusted or "zookeeper.ssl",
         )
-        return context_of(settings)
+        return create_ssl_context(settings)
 
 
 @frozen
@@ -72,14 +72,14 @@ class ZkConfig:
     tls: ZkTls | None = None
     session_timeout_s: float = 10.0
     sasl: ZkSasl | None = None
-    via: Route | None = None
+    via: Tunnel | None = None
     """The tunnel to the servers, or None to connect directly."""
 
 
 NO_ZK_CONFIG: Final = ZkConfig()
 
 
-def zk_config_for(path: str | Path | None, via: Route | None) -> ZkConfig:
+def load_zk_config(path: str | Path | None, via: Tunnel | None) -> ZkConfig:
     """Return the settings in the file at `path`, or the defaults without a path, with `via` as the tunnel.
 
     Raises ConfigError if the file is invalid.
@@ -92,7 +92,7 @@ def read_zk_config(path: str | Path) -> ZkConfig:
     return _build_config(read_properties(path), str(path))
 
 
-def zk_config_of(text: str, what: str) -> ZkConfig:
+def parse_zk_config(text: str, what: str) -> ZkConfig:
     """Parse ZooKeeper settings from properties text. `what` names the text in error messages."""
     return _build_config(parse_properties(text, what), what)
 
@@ -100,7 +100,7 @@ def zk_config_of(text: str, what: str) -> ZkConfig:
 def _build_config(entries: Mapping[str, PropertyEntry], label: str) -> ZkConfig:
     """Build a `ZkConfig` from parsed properties. Raises ConfigError for invalid or unsupported settings."""
     properties = {
-        _normalize_key(key): plain_value(entry, f"{label}: line {entry.line}: {key}")
+        _normalize_key(key): normalize_value(entry, f"{label}: line {entry.line}: {key}")
         for key, entry in entries.items()
     }
     for key in _REVOCATION_KEYS:
@@ -108,7 +108,7 @@ def _build_config(entries: Mapping[str, PropertyEntry], label: str) -> ZkConfig:
             raise ConfigError(
                 f"{label}: {key}: ktui does not check certificate revocation; remove this property"
             )
-    sasl = sasl_of(properties, label)
+    sasl = parse_zk_sasl(properties, label)
     return ZkConfig(
         _parse_digest(properties, label),
         _parse_tls(properties, label),
@@ -119,7 +119,7 @@ def _build_config(entries: Mapping[str, PropertyEntry], label: str) -> ZkConfig:
 
 def _normalize_key(key: str) -> str:
     """Return the key in lower case with the prefix `zookeeper.`, which ZooKeeper's own files may omit."""
-    normalized = plain_key(key)
+    normalized = normalize_key(key)
     return normalized if normalized.startswith("zookeeper.") else f"zookeeper.{normalized}"
 
 

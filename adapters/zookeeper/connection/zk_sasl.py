@@ -36,7 +36,7 @@ class ZkSasl:
     password: Secret
 
 
-def sasl_of(given: Mapping[str, str], what: str) -> ZkSasl | None:
+def parse_zk_sasl(given: Mapping[str, str], what: str) -> ZkSasl | None:
     """Return the SASL credentials configured in the properties `given`, or None if SASL is not used.
 
     Raises ConfigError with the key and the reason, but never with a credential.

@@ -15,11 +15,16 @@ from struct import Struct
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
-from ktui.adapters.cluster.replica_sets import EMPTY
-from ktui.adapters.zookeeper.connection.wire import END, NO_NODE, nodes_of
-from ktui.adapters.zookeeper.decode import UnreadableNode, integer, object_of
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET
+from ktui.adapters.zookeeper.connection.wire import END, NO_NODE, decode_nodes
+from ktui.adapters.zookeeper.decode import UnreadableNodeError, parse_integer, parse_json_object
 from ktui.adapters.zookeeper.interned import Interned
-from ktui.adapters.zookeeper.topics.topic_nodes import MOST_INT, Impossible, readable, set_number
+from ktui.adapters.zookeeper.topics.topic_nodes import (
+    INT32_LIMIT,
+    InvalidNodeValueError,
+    parse_replica_set,
+    require_data,
+)
 
 _LITERALS: Final = (
     b'{"controller_epoch":',
@@ -44,7 +49,7 @@ _FIXED_BYTES: Final = 9 + 4 + sum(map(len, _LITERALS)) + _STAT_BYTES
 """The size of an encoded state without its values."""
 
 
-class State(NamedTuple):
+class PartitionState(NamedTuple):
     """The leader, leader epoch and ISR of one partition."""
 
     leader: int
@@ -53,7 +58,7 @@ class State(NamedTuple):
     """The ID of the ISR in `replica_sets`."""
 
 
-class States(NamedTuple):
+class PartitionStateColumns(NamedTuple):
     """The states of the requested partitions, as parallel columns. A partition without a znode is NOT_LOADED."""
 
     leaders: array[int]
@@ -68,14 +73,14 @@ class States(NamedTuple):
     faults: Mapping[int, str]
     """The reason why a znode is unreadable, by position."""
 
-    def part(self, first: int, last: int) -> States:
+    def part(self, first: int, last: int) -> PartitionStateColumns:
         """Return the states from position `first` up to, but not including, `last`."""
         leaders, epochs, in_sync, versions, written, mtimes, faults = self
         span = slice(first, last)
         sliced_faults = {
             position - first: reason for position, reason in faults.items() if first <= position < last
         }
-        return States(
+        return PartitionStateColumns(
             leaders[span],
             epochs[span],
             in_sync[span],
@@ -86,12 +91,12 @@ class States(NamedTuple):
         )
 
 
-def states_of(answer: bytes, offset: int) -> States:
+def decode_partition_states(answer: bytes, offset: int) -> PartitionStateColumns:
     """Decode the partition states in a multiRead response from `offset` to its end. Raises ProtocolError."""
     return _decode_with_regex(answer, offset) or _decode_individually(answer, offset)
 
 
-def _decode_with_regex(response: bytes, offset: int) -> States | None:
+def _decode_with_regex(response: bytes, offset: int) -> PartitionStateColumns | None:
     """Decode all partition states with one regular expression, or return None if any has an unexpected form."""
     matches = _STATE.findall(response, offset)
     if not matches:
@@ -105,8 +110,8 @@ def _decode_with_regex(response: bytes, offset: int) -> States | None:
     written, mtimes, versions = stat_fields[::3], stat_fields[1::3], stat_fields[2::3]
     try:
         for text in set(controller_epochs):
-            state_of(b'{"leader":0,"leader_epoch":%s}' % text)
-        return States(
+            parse_partition_state(b'{"leader":0,"leader_epoch":%s}' % text)
+        return PartitionStateColumns(
             array("i", [*map(_leaders.__getitem__, leaders)]),
             array("i", [*map(_epochs.__getitem__, epochs)]),
             array("i", [*map(_in_sync.__getitem__, in_sync)]),
@@ -115,7 +120,7 @@ def _decode_with_regex(response: bytes, offset: int) -> States | None:
             mtimes,
             {},
         )
-    except UnreadableNode:
+    except UnreadableNodeError:
         return None
 
 
@@ -125,43 +130,47 @@ def _stats_struct(count: int) -> Struct:
     return Struct("!" + _STAT * count)
 
 
-def _decode_individually(response: bytes, offset: int) -> States:
+def _decode_individually(response: bytes, offset: int) -> PartitionStateColumns:
     """Decode each partition state as JSON, and record the unreadable ones as faults. This is the slow path."""
     rows: list[tuple[int, ...]] = []
     faults: dict[int, str] = {}
-    for position, node in enumerate(nodes_of(response, offset)):
+    for position, node in enumerate(decode_nodes(response, offset)):
         state = _ABSENT
         try:
             if node.error != NO_NODE:
-                state = _states[readable(node)]
-        except UnreadableNode as error:
+                state = _states[require_data(node)]
+        except UnreadableNodeError as error:
             faults[position] = str(error)
         rows.append((*state, node.version, node.mzxid, node.mtime))
     *columns, written, mtimes = zip(*rows, strict=True) if rows else 6 * ((),)
     leaders, epochs, in_sync, versions = (array("i", column) for column in columns)
-    return States(leaders, epochs, in_sync, versions, written, mtimes, faults)
+    return PartitionStateColumns(leaders, epochs, in_sync, versions, written, mtimes, faults)
 
 
-def state_of(data: bytes) -> State:
-    """Parse the JSON of a partition state znode. Raises UnreadableNode if it is invalid."""
+def parse_partition_state(data: bytes) -> PartitionState:
+    """Parse the JSON of a partition state znode. Raises UnreadableNodeError if it is invalid."""
     path = "a partition's state"
-    document = object_of(data, path)
-    leader = integer(document.get("leader"), path, "leader")
-    epoch = integer(document.get("leader_epoch"), path, "leader_epoch")
+    document = parse_json_object(data, path)
+    leader = parse_integer(document.get("leader"), path, "leader")
+    epoch = parse_integer(document.get("leader_epoch"), path, "leader_epoch")
     isr = document.get("isr")
-    if not (-MOST_INT <= leader < MOST_INT and 0 <= epoch < MOST_INT):
-        raise UnreadableNode(f"{path} contains out-of-range numbers")
+    if not (-INT32_LIMIT <= leader < INT32_LIMIT and 0 <= epoch < INT32_LIMIT):
+        raise UnreadableNodeError(f"{path} contains out-of-range numbers")
     try:
-        in_sync = EMPTY if isr is None else set_number(isr)
-    except Impossible as error:
-        raise UnreadableNode(f"{path} has {error}") from None
-    return State(max(leader, NO_LEADER), epoch, in_sync)
+        in_sync = EMPTY_REPLICA_SET if isr is None else parse_replica_set(isr)
+    except InvalidNodeValueError as error:
+        raise UnreadableNodeError(f"{path} has {error}") from None
+    return PartitionState(max(leader, NO_LEADER), epoch, in_sync)
 
 
-_ABSENT: Final = State(NOT_LOADED, NOT_LOADED, EMPTY)
-_states: Final = Interned(state_of)
-_leaders: Final = Interned[bytes, int](lambda text: state_of(b'{"leader":%s,"leader_epoch":0}' % text).leader)
-_epochs: Final = Interned[bytes, int](lambda text: state_of(b'{"leader":0,"leader_epoch":%s}' % text).epoch)
+_ABSENT: Final = PartitionState(NOT_LOADED, NOT_LOADED, EMPTY_REPLICA_SET)
+_states: Final = Interned(parse_partition_state)
+_leaders: Final = Interned[bytes, int](
+    lambda text: parse_partition_state(b'{"leader":%s,"leader_epoch":0}' % text).leader
+)
+_epochs: Final = Interned[bytes, int](
+    lambda text: parse_partition_state(b'{"leader":0,"leader_epoch":%s}' % text).epoch
+)
 _in_sync: Final = Interned[bytes, int](
-    lambda text: state_of(b'{"leader":0,"leader_epoch":0,"isr":[%s]}' % text).in_sync
+    lambda text: parse_partition_state(b'{"leader":0,"leader_epoch":0,"isr":[%s]}' % text).in_sync
 )

@@ -11,15 +11,15 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import Final
 
-from ktui.adapters.cluster.replica_sets import EMPTY, number_of
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET, intern_replicas
 from ktui.adapters.zookeeper.connection.wire import ZNode
-from ktui.adapters.zookeeper.decode import TOPICS, UnreadableNode, object_of, topic_id_of
+from ktui.adapters.zookeeper.decode import TOPICS, UnreadableNodeError, parse_json_object, parse_topic_id
 from ktui.adapters.zookeeper.interned import Interned
 from ktui.frozen import frozen
 
-MOST_PARTITIONS: Final = 1_000_000
+MAX_PARTITIONS: Final = 1_000_000
 """The limit of partitions per topic. A znode that claims more is treated as corrupt, to protect memory."""
-MOST_INT: Final = 2**31
+INT32_LIMIT: Final = 2**31
 
 INTERNAL_TOPICS: Final = frozenset({"__consumer_offsets", "__transaction_state"})
 
@@ -34,13 +34,13 @@ class TopicNode:
     moving: tuple[int, ...]
 
 
-def topic_of(name: str, data: bytes) -> TopicNode:
-    """Parse the data of a topic's znode. Raises UnreadableNode, naming the path, if it is invalid."""
+def parse_topic_node(name: str, data: bytes) -> TopicNode:
+    """Parse the data of a topic's znode. Raises UnreadableNodeError, naming the path, if it is invalid."""
     path = f"{TOPICS}/{name}"
-    document = object_of(data, path)
+    document = parse_json_object(data, path)
     assignment = document.get("partitions")
     if not isinstance(assignment, dict):
-        raise UnreadableNode(f"{path} has no partitions")
+        raise UnreadableNodeError(f"{path} has no partitions")
     try:
         moving = {
             _indexes[text]
@@ -49,10 +49,10 @@ def topic_of(name: str, data: bytes) -> TopicNode:
             for text in _non_empty_keys(changes)
         }
         return TopicNode(
-            topic_id_of(document.get("topic_id")), _replica_column(assignment), tuple(sorted(moving))
+            parse_topic_id(document.get("topic_id")), _replica_column(assignment), tuple(sorted(moving))
         )
-    except Impossible as error:
-        raise UnreadableNode(f"{path} has {error}") from None
+    except InvalidNodeValueError as error:
+        raise UnreadableNodeError(f"{path} has {error}") from None
 
 
 def _replica_column(assignment: Mapping[str, object]) -> array[int]:
@@ -60,11 +60,13 @@ def _replica_column(assignment: Mapping[str, object]) -> array[int]:
     try:
         set_ids = list(map(_set_ids.__getitem__, map(tuple, assignment.values())))  # type: ignore[arg-type]
     except TypeError:
-        raise Impossible("replicas that are not broker IDs") from None
+        raise InvalidNodeValueError("replicas that are not broker IDs") from None
     positions = _partition_positions(tuple(assignment))
     if None not in positions:
         return array("i", [*map(set_ids.__getitem__, positions)])  # type: ignore[arg-type]
-    return array("i", [EMPTY if position is None else set_ids[position] for position in positions])
+    return array(
+        "i", [EMPTY_REPLICA_SET if position is None else set_ids[position] for position in positions]
+    )
 
 
 @lru_cache(maxsize=1024)
@@ -82,43 +84,43 @@ def _non_empty_keys(changes: object) -> Iterable[str]:
     return [text for text, brokers in changes.items() if brokers] if isinstance(changes, dict) else ()
 
 
-class Impossible(ValueError):
+class InvalidNodeValueError(ValueError):
     """Raised for an invalid value in a znode. The message is a noun phrase that describes the value."""
 
 
-def set_number(written: object) -> int:
-    """Return the ID in `replica_sets` of a JSON list of broker IDs. Raises `Impossible` if the list is invalid."""
+def parse_replica_set(written: object) -> int:
+    """Return the ID in `replica_sets` of a JSON list of broker IDs. Raises `InvalidNodeValueError` if the list is invalid."""
     if type(written) is not list:
-        raise Impossible("replicas that are not a list")
+        raise InvalidNodeValueError("replicas that are not a list")
     try:
         return _set_ids[tuple(written)]
     except TypeError:
-        raise Impossible("replicas that are not broker IDs") from None
+        raise InvalidNodeValueError("replicas that are not broker IDs") from None
 
 
-def readable(node: ZNode) -> bytes:
-    """Return a znode's data. Raises UnreadableNode if ZooKeeper returned an error instead."""
+def require_data(node: ZNode) -> bytes:
+    """Return a znode's data. Raises UnreadableNodeError if ZooKeeper returned an error instead."""
     if node.error:
-        raise UnreadableNode(f"cannot be read (ZooKeeper error {node.error})")
+        raise UnreadableNodeError(f"cannot be read (ZooKeeper error {node.error})")
     return node.data
 
 
 def _parse_partition_index(text: str) -> int:
-    """Parse a partition index. Raises `Impossible` if it is not a number or is out of range."""
+    """Parse a partition index. Raises `InvalidNodeValueError` if it is not a number or is out of range."""
     try:
         index = int(text)
     except ValueError:
         index = -1
-    if not 0 <= index < MOST_PARTITIONS:
-        raise Impossible(f"an invalid partition number {text!r}")
+    if not 0 <= index < MAX_PARTITIONS:
+        raise InvalidNodeValueError(f"an invalid partition number {text!r}")
     return index
 
 
 def _intern_replica_set(brokers: tuple[object, ...]) -> int:
-    """Validate broker IDs and return their ID in `replica_sets`. Raises `Impossible` if one is invalid."""
-    if not all(type(broker) is int and 0 <= broker < MOST_INT for broker in brokers):
-        raise Impossible("replicas that are not broker IDs")
-    return number_of(brokers)  # type: ignore[arg-type]
+    """Validate broker IDs and return their ID in `replica_sets`. Raises `InvalidNodeValueError` if one is invalid."""
+    if not all(type(broker) is int and 0 <= broker < INT32_LIMIT for broker in brokers):
+        raise InvalidNodeValueError("replicas that are not broker IDs")
+    return intern_replicas(brokers)  # type: ignore[arg-type]
 
 
 _indexes: Final = Interned(_parse_partition_index)

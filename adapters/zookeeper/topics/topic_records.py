@@ -7,14 +7,14 @@ from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.events import TopicState
-from ktui.adapters.cluster.partitions import count
+from ktui.adapters.cluster.partitions import count_partitions
 from ktui.adapters.zookeeper.decode import TOPICS
 from ktui.adapters.zookeeper.interned import Interned
 from ktui.adapters.zookeeper.topics.topic_nodes import INTERNAL_TOPICS
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-NODES_AT_ONCE: Final = 2_000
+NODES_PER_REQUEST: Final = 2_000
 """The size of one request. It takes a server about 6 ms, and is far below its 1 MB limit even with long names."""
 
 
@@ -43,7 +43,7 @@ class KnownTopic:
     @property
     def partitions(self) -> int:
         """Return the number of partitions."""
-        return count(self.table)
+        return count_partitions(self.table)
 
     def put_table(self, table: bytes) -> None:
         """Replace the partition table, but keep the existing object if the two are equal."""
@@ -86,7 +86,7 @@ class TopicSpan(NamedTuple):
 
 
 @frozen
-class NodesQuestion:
+class NodesRequest:
     """A bulk request for topic znodes and partition states."""
 
     spans: tuple[TopicSpan, ...]
@@ -114,15 +114,15 @@ class NodesQuestion:
         return rows[0] if rows else 0
 
 
-def packed(spans: Iterable[TopicSpan]) -> Iterator[NodesQuestion]:
-    """Pack topic spans into requests of about `NODES_AT_ONCE` znodes each."""
+def pack_requests(spans: Iterable[TopicSpan]) -> Iterator[NodesRequest]:
+    """Pack topic spans into requests of about `NODES_PER_REQUEST` znodes each."""
     batch: list[TopicSpan] = []
     nodes = 0
     for span in spans:
         batch.append(span)
         nodes += len(span.rows) + 1
-        if nodes >= NODES_AT_ONCE:
-            yield NodesQuestion(tuple(batch))
+        if nodes >= NODES_PER_REQUEST:
+            yield NodesRequest(tuple(batch))
             batch, nodes = [], 0
     if batch:
-        yield NodesQuestion(tuple(batch))
+        yield NodesRequest(tuple(batch))

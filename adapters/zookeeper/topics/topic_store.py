@@ -15,25 +15,26 @@ from operator import ge
 from typing import Final
 
 from ktui.adapters.cluster.events import TopicState
-from ktui.adapters.cluster.partitions import NOT_LOADED, Column, column, count, raw_column
-from ktui.adapters.cluster.replica_sets import EMPTY
+from ktui.adapters.cluster.partitions import NOT_LOADED, Column, column, count_partitions, raw_column
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET
 from ktui.adapters.common.errors import ProtocolError
-from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode, some_nodes
-from ktui.adapters.zookeeper.decode import UnreadableNode
-from ktui.adapters.zookeeper.topics.partition_states import States, states_of
-from ktui.adapters.zookeeper.topics.topic_nodes import TopicNode, readable, topic_of
+from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode, decode_node_batch
+from ktui.adapters.zookeeper.decode import UnreadableNodeError
+from ktui.adapters.zookeeper.topics.partition_states import PartitionStateColumns, decode_partition_states
+from ktui.adapters.zookeeper.topics.topic_nodes import TopicNode, parse_topic_node, require_data
 from ktui.adapters.zookeeper.topics.topic_records import (
-    NODES_AT_ONCE,
+    NODES_PER_REQUEST,
     KnownTopic,
     NodeGroup,
-    NodesQuestion,
+    NodesRequest,
     TopicSpan,
-    packed,
+    pack_requests,
 )
 from ktui.aliases import method_aliases
 
 _MISSING: Final = [
-    array("i", [value]).tobytes() for value in (NOT_LOADED, NOT_LOADED, EMPTY, EMPTY, EMPTY, -1)
+    array("i", [value]).tobytes()
+    for value in (NOT_LOADED, NOT_LOADED, EMPTY_REPLICA_SET, EMPTY_REPLICA_SET, EMPTY_REPLICA_SET, -1)
 ]
 """The cell of each column for a partition that is not loaded."""
 
@@ -118,12 +119,12 @@ class TopicStore:
 
     # -- requests ---------------------------------------------------------------------------------------
 
-    def all_requests(self) -> Iterator[NodesQuestion]:
+    def all_requests(self) -> Iterator[NodesRequest]:
         """Yield the requests that read every topic. Topics may be added or removed during iteration."""
         for group in list(self._groups):
             yield from self._group_requests(group)
 
-    def due_requests(self, *, with_last: bool = True) -> Iterator[NodesQuestion]:
+    def due_requests(self, *, with_last: bool = True) -> Iterator[NodesRequest]:
         """Yield the requests for the groups that have not been read since their topics changed.
 
         Set `with_last` to False to skip the last group, which may still be filling.
@@ -131,19 +132,19 @@ class TopicStore:
         for group in [group for group in self._groups[: None if with_last else -1] if group.is_due]:
             yield from self._group_requests(group)
 
-    def requests_for_topics(self, names: Iterable[str], most_nodes: int) -> Iterator[NodesQuestion]:
+    def requests_for_topics(self, names: Iterable[str], most_nodes: int) -> Iterator[NodesRequest]:
         """Yield requests for all partitions of the named topics, up to `most_nodes` znodes in total."""
         spans: list[TopicSpan] = []
         for record in filter(None, map(self._records.get, names)):
-            for start in range(0, max(record.partitions, 1), NODES_AT_ONCE):
-                rows = range(start, min(start + NODES_AT_ONCE, record.partitions))
+            for start in range(0, max(record.partitions, 1), NODES_PER_REQUEST):
+                rows = range(start, min(start + NODES_PER_REQUEST, record.partitions))
                 most_nodes -= len(rows) + 1
                 if most_nodes < 0:
                     break
                 spans.append(TopicSpan(record, rows, start == 0))
-        yield from packed(spans)
+        yield from pack_requests(spans)
 
-    def requests_for_partitions(self, rows: Mapping[str, Set[int]]) -> Iterator[NodesQuestion]:
+    def requests_for_partitions(self, rows: Mapping[str, Set[int]]) -> Iterator[NodesRequest]:
         """Yield requests for specific partitions, given by topic name.
 
         Each topic's znode is read too, to detect whether the topic was recreated.
@@ -153,27 +154,27 @@ class TopicStore:
             record = self._records.get(name)
             if record is not None:
                 ordered = sorted(partitions)
-                starts = range(0, max(len(ordered), 1), NODES_AT_ONCE)
-                spans += [TopicSpan(record, ordered[first : first + NODES_AT_ONCE]) for first in starts]
-        yield from packed(spans)
+                starts = range(0, max(len(ordered), 1), NODES_PER_REQUEST)
+                spans += [TopicSpan(record, ordered[first : first + NODES_PER_REQUEST]) for first in starts]
+        yield from pack_requests(spans)
 
-    def _group_requests(self, group: NodeGroup) -> Iterator[NodesQuestion]:
+    def _group_requests(self, group: NodeGroup) -> Iterator[NodesRequest]:
         """Yield the requests that read one group, and mark the group as no longer due."""
         group.is_due = False
         if len(group.records) > 1:
             spans = tuple(TopicSpan(record, range(record.partitions)) for record in group.records)
-            yield NodesQuestion(spans, group)
+            yield NodesRequest(spans, group)
             return
         for record in tuple(group.records):
-            for start in range(0, max(record.partitions, 1), NODES_AT_ONCE):
-                rows = range(start, min(start + NODES_AT_ONCE, record.partitions))
-                yield NodesQuestion((TopicSpan(record, rows, start == 0),), group)
+            for start in range(0, max(record.partitions, 1), NODES_PER_REQUEST):
+                rows = range(start, min(start + NODES_PER_REQUEST, record.partitions))
+                yield NodesRequest((TopicSpan(record, rows, start == 0),), group)
 
     def _add_to_group(self, record: KnownTopic) -> None:
         """Add a topic to the last group, or to a new group if it does not fit."""
         nodes = record.partitions + 1
         group = self._groups[-1] if self._groups else None
-        if group is None or (group.records and group.nodes + nodes > NODES_AT_ONCE):
+        if group is None or (group.records and group.nodes + nodes > NODES_PER_REQUEST):
             group = NodeGroup()
             self._groups.append(group)
         group.records.append(record)
@@ -195,7 +196,7 @@ class TopicStore:
 
     # -- responses --------------------------------------------------------------------------------------
 
-    def apply_response(self, question: NodesQuestion, answer: bytes) -> ReadOutcome:
+    def apply_response(self, question: NodesRequest, answer: bytes) -> ReadOutcome:
         """Apply a response to the store and return the changes. Raises ProtocolError if it does not match the
         request.
         """
@@ -203,8 +204,8 @@ class TopicStore:
         group, response_hash = question.group, hash(answer)
         if group is not None and group.hashes.get(question.mark) == response_hash:
             return outcome
-        topic_nodes, offset = some_nodes(answer, most=sum(span.with_node for span in question.spans))
-        states, expected = states_of(answer, offset), question.size
+        topic_nodes, offset = decode_node_batch(answer, most=sum(span.with_node for span in question.spans))
+        states, expected = decode_partition_states(answer, offset), question.size
         if len(topic_nodes) + len(states.leaders) != expected:
             raise ProtocolError(
                 f"ZooKeeper returned {len(topic_nodes) + len(states.leaders)} of {expected} requested znodes"
@@ -229,7 +230,7 @@ class TopicStore:
         record: KnownTopic,
         node: ZNode | None,
         rows: Sequence[int],
-        states: States,
+        states: PartitionStateColumns,
         outcome: ReadOutcome,
     ) -> bool:
         """Apply one topic's znode and partition states. Return whether the topic changed or has not been
@@ -263,8 +264,8 @@ class TopicStore:
                 version == record.version
             )  # An older version is stale, so its states are not applied either.
         try:
-            decoded = topic_of(record.name, readable(node))
-        except UnreadableNode as error:
+            decoded = parse_topic_node(record.name, require_data(node))
+        except UnreadableNodeError as error:
             self.unreadable[record.name] = f"{record.name}: {error}"
             return False
         self.unreadable.pop(record.name, None)
@@ -282,11 +283,11 @@ class TopicStore:
             return
         group.nodes += record.partitions - before
         group.invalidate()
-        if group.nodes > NODES_AT_ONCE and len(group.records) > 1:
+        if group.nodes > NODES_PER_REQUEST and len(group.records) > 1:
             self._remove_from_group(record)
             self._add_to_group(record)
 
-    def _apply_states(self, record: KnownTopic, rows: Sequence[int], states: States) -> bool:
+    def _apply_states(self, record: KnownTopic, rows: Sequence[int], states: PartitionStateColumns) -> bool:
         """Write partition states to a topic's table, and return whether any partition is still not loaded."""
         table = record.table
         is_complete = rows == range(record.partitions) and not states.faults
@@ -301,7 +302,9 @@ class TopicStore:
         self.unreadable.pop(record.name, None)
         return NOT_LOADED in states.leaders
 
-    def _apply_states_by_row(self, record: KnownTopic, indexes: Sequence[int], states: States) -> bool:
+    def _apply_states_by_row(
+        self, record: KnownTopic, indexes: Sequence[int], states: PartitionStateColumns
+    ) -> bool:
         """Write partition states row by row, and return whether any partition is still not loaded.
 
         This is the slow path for states that are incomplete, unreadable or older than the stored ones.
@@ -343,7 +346,7 @@ def _with_assignment(table: bytes, node: TopicNode) -> bytes:
 
     New partitions are added as not loaded, and surplus ones are dropped.
     """
-    size, current_size = len(node.replicas), count(table)
+    size, current_size = len(node.replicas), count_partitions(table)
     if not current_size:
         before, after = _unloaded_columns(size)
         return before + node.replicas.tobytes() + after

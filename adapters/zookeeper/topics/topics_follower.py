@@ -16,38 +16,44 @@ from contextlib import aclosing
 from typing import Final, NamedTuple
 
 from ktui.adapters.common.errors import AuthorizationError
-from ktui.adapters.common.garbage import MANY, kept
+from ktui.adapters.common.garbage import MIN_OBJECTS_TO_FREEZE, freeze_allocations
 from ktui.adapters.zookeeper.connection.port import ZkSession
-from ktui.adapters.zookeeper.connection.wire import nodes_of
-from ktui.adapters.zookeeper.decode import CLUSTER_ID, DELETE_TOPICS, TOPICS, UnreadableNode, cluster_id_of
-from ktui.adapters.zookeeper.fault_report import SourceReport, listed
-from ktui.adapters.zookeeper.in_order import in_order
+from ktui.adapters.zookeeper.connection.wire import decode_nodes
+from ktui.adapters.zookeeper.decode import (
+    CLUSTER_ID,
+    DELETE_TOPICS,
+    TOPICS,
+    UnreadableNodeError,
+    parse_cluster_id,
+)
+from ktui.adapters.zookeeper.fault_report import SourceReporter, summarize_unreadable
+from ktui.adapters.zookeeper.in_order import sort_incrementally
 from ktui.adapters.zookeeper.topics.changed_topics import ChangedTopics
-from ktui.adapters.zookeeper.topics.pipe import MOST, Pipe
-from ktui.adapters.zookeeper.topics.topic_records import NODES_AT_ONCE, NodesQuestion
+from ktui.adapters.zookeeper.topics.pipe import MAX_IN_FLIGHT, ReadPipeline
+from ktui.adapters.zookeeper.topics.topic_records import NODES_PER_REQUEST, NodesRequest
 from ktui.adapters.zookeeper.topics.topic_store import TopicStore
-from ktui.adapters.zookeeper.topics.topic_teller import TopicTeller
+from ktui.adapters.zookeeper.topics.topic_teller import TopicReporter
 
-REST: Final = 9.0
+PAUSE_FACTOR: Final = 9.0
 """The pause after each request, as a multiple of its duration. A long full read uses a tenth of a server core."""
-HURRIED_REST: Final = 1.0
+HURRIED_PAUSE_FACTOR: Final = 1.0
 HURRY_S: Final = 5.0
 """How long pauses stay short after the brokers or the controller changed, since leaders move for a while."""
-LOOK_NODES: Final = 2_000
+MAX_PRIORITY_NODES: Final = 2_000
 """The limit of znodes in each extra read of the visible topics."""
 UNSETTLED_S: Final = 0.25
-UNSETTLED_TIMES: Final = 20
+MAX_UNSETTLED_READS: Final = 20
 STEP_S: Final = 0.005
 """The longest time that decoding blocks the event loop."""
-GATHER_S: Final = 0.05
+DEBOUNCE_S: Final = 0.05
 """The minimum interval between two reads of the paths that the watch reported."""
 BURST_S: Final = 0.01
 """The minimum delay before a read, so that the changes of one controller transaction are read together."""
-SAFETY_S: Final = 300.0
+FULL_READ_INTERVAL_S: Final = 300.0
 """The interval between slow full reads when a recursive watch is set."""
 JITTER_S: Final = 0.3
 """The longest random delay after a reconnect, so that consoles do not all reload at the same time."""
-AT_ONCE: Final = 400
+TOPIC_BATCH_SIZE: Final = 400
 
 
 class TopicsFollower:
@@ -59,7 +65,7 @@ class TopicsFollower:
 
     def __init__(
         self,
-        report: SourceReport,
+        report: SourceReporter,
         period_s: float,
         on_whole: Callable[[], None],
         members_read: Callable[[], Awaitable[None]],
@@ -76,7 +82,7 @@ class TopicsFollower:
         self.whole = asyncio.Event()
         """Set once all topics have been read."""
         self._store = TopicStore()
-        self._reporter = TopicTeller(report)
+        self._reporter = TopicReporter(report)
         self._wake = asyncio.Event()
         self._stale_lists: set[str] = set()
         self._changed = ChangedTopics()
@@ -85,7 +91,7 @@ class TopicsFollower:
         """Whether more has changed than one batch can read. The next batch is then read without delay."""
         self._has_tree_watch = False
         """Whether a recursive watch is set on the topics."""
-        self._round: Iterator[NodesQuestion] | None = None
+        self._round: Iterator[NodesRequest] | None = None
         self._round_at = self._priority_read_at = -math.inf
         self._hurry_until = 0.0
         self._is_first_round = True
@@ -127,12 +133,12 @@ class TopicsFollower:
         await self.read_cluster_id(session)
         self._has_tree_watch = await session.watch_tree(TOPICS)
         self.refresh()
-        pipeline = Pipe(session)
+        pipeline = ReadPipeline(session)
         try:
             if len(self._store):
                 await asyncio.sleep(random.uniform(0, JITTER_S))
             else:
-                with kept(MANY):
+                with freeze_allocations(MIN_OBJECTS_TO_FREEZE):
                     await self._read_lists(session, pipeline)
                 self._round_at = time.monotonic()
                 self._finish_full_read()
@@ -150,16 +156,16 @@ class TopicsFollower:
 
     async def read_cluster_id(self, session: ZkSession) -> None:
         """Update `cluster_id`. A new cluster at the same address numbers its transactions from the start."""
-        with contextlib.suppress(AuthorizationError, UnreadableNode):
+        with contextlib.suppress(AuthorizationError, UnreadableNodeError):
             node = await session.get(CLUSTER_ID)
             if node is not None and self._cluster_id_node not in (None, (node.czxid, node.data)):
                 self._store.forget_versions()
             self._cluster_id_node = self._cluster_id_node if node is None else (node.czxid, node.data)
-            self.cluster_id = None if node is None else cluster_id_of(node.data)
+            self.cluster_id = None if node is None else parse_cluster_id(node.data)
 
     # -- topic lists ------------------------------------------------------------------------------------
 
-    async def _read_lists(self, session: ZkSession, pipeline: Pipe) -> None:
+    async def _read_lists(self, session: ZkSession, pipeline: ReadPipeline) -> None:
         """Read the topic list and the pending deletions if they are stale, and report the changes."""
         if TOPICS in self._stale_lists:
             self._stale_lists.discard(TOPICS)
@@ -167,7 +173,7 @@ class TopicsFollower:
             if names is not None:
                 new, gone = self._store.compare(names)
                 self._remove_topics(gone)
-                await self._load_new_topics(session, pipeline, await in_order(list(new)))
+                await self._load_new_topics(session, pipeline, await sort_incrementally(list(new)))
         if DELETE_TOPICS in self._stale_lists:
             self._stale_lists.discard(DELETE_TOPICS)
             deleting = await self._list_children(session, DELETE_TOPICS, "deletions", watch=True)
@@ -189,12 +195,12 @@ class TopicsFollower:
         )
         return names
 
-    async def _load_new_topics(self, session: ZkSession, pipeline: Pipe, names: list[str]) -> None:
+    async def _load_new_topics(self, session: ZkSession, pipeline: ReadPipeline, names: list[str]) -> None:
         """Read the znodes and partition states of new topics, and add them to the store."""
-        async with aclosing(own_nodes(session, names)) as batches:
+        async with aclosing(read_topic_batches(session, names)) as batches:
             async for batch, response, is_last in batches:
                 pause_at = time.monotonic() + STEP_S
-                for name, node in zip(batch, nodes_of(response), strict=True):
+                for name, node in zip(batch, decode_nodes(response), strict=True):
                     self._store.add(name, node)
                     if time.monotonic() > pause_at:
                         await asyncio.sleep(0)
@@ -212,15 +218,15 @@ class TopicsFollower:
 
     # -- watch events -----------------------------------------------------------------------------------
 
-    async def _read_changed(self, session: ZkSession, pipeline: Pipe) -> None:
+    async def _read_changed(self, session: ZkSession, pipeline: ReadPipeline) -> None:
         """Read one batch of the topics and partition states that the watch reported as changed."""
         if self._is_first_round or not self._changed:
             return  # During an unpaced full read, most changes have been requested already.
         if not self._is_behind:
-            await asyncio.sleep(max(BURST_S, self._changes_read_at + GATHER_S - time.monotonic()))
+            await asyncio.sleep(max(BURST_S, self._changes_read_at + DEBOUNCE_S - time.monotonic()))
         await self._wait_for_members()
         self._changes_read_at = time.monotonic()
-        rows = self._changed.take(MOST * NODES_AT_ONCE)
+        rows = self._changed.take(MAX_IN_FLIGHT * NODES_PER_REQUEST)
         for request in self._store.requests_for_partitions(rows):
             await self._send_request(pipeline, request)
         await self._drain_pipeline(pipeline)
@@ -232,10 +238,10 @@ class TopicsFollower:
 
     # -- partition states -------------------------------------------------------------------------------
 
-    async def _advance_full_read(self, session: ZkSession, pipeline: Pipe) -> float:
+    async def _advance_full_read(self, session: ZkSession, pipeline: ReadPipeline) -> float:
         """Send the next request of the periodic full read, and return the seconds to pause before continuing."""
         now = time.monotonic()
-        period_s = SAFETY_S if self._has_tree_watch else self.period_s
+        period_s = FULL_READ_INTERVAL_S if self._has_tree_watch else self.period_s
         if self._round is None:
             if now < self._round_at + period_s:
                 return self._round_at + period_s - now
@@ -255,7 +261,7 @@ class TopicsFollower:
             return 0.0
         await self._drain_pipeline(pipeline)
         is_hurried = now < self._hurry_until
-        return (time.monotonic() - now) * (HURRIED_REST if is_hurried else REST)
+        return (time.monotonic() - now) * (HURRIED_PAUSE_FACTOR if is_hurried else PAUSE_FACTOR)
 
     def _finish_full_read(self) -> None:
         """Mark the full read as finished, report unreadable topics and notify the waiters."""
@@ -269,9 +275,9 @@ class TopicsFollower:
 
     def _report_unreadable(self) -> None:
         """Set or clear the fault that lists unreadable topic znodes."""
-        self._report.set_fault("topic nodes", listed(self._store.unreadable, "topic nodes"))
+        self._report.set_fault("topic nodes", summarize_unreadable(self._store.unreadable, "topic nodes"))
 
-    async def _read_priority_topics(self, pipeline: Pipe) -> None:
+    async def _read_priority_topics(self, pipeline: ReadPipeline) -> None:
         """Read the visible topics and those being created, if due, between the requests of a long full read."""
         now = time.monotonic()
         period_s = self._priority_period_s()
@@ -281,7 +287,7 @@ class TopicsFollower:
         unsettled = [name for name, reads_left in self._unsettled.items() if reads_left > 0]
         self._unsettled.update((name, self._unsettled[name] - 1) for name in unsettled)
         names = dict.fromkeys((*unsettled, *self.looked))
-        for request in self._store.requests_for_topics(names, LOOK_NODES):
+        for request in self._store.requests_for_topics(names, MAX_PRIORITY_NODES):
             await self._send_request(pipeline, request)
         await self._drain_pipeline(pipeline)
 
@@ -293,7 +299,7 @@ class TopicsFollower:
             return UNSETTLED_S
         return self.period_s if self.looked and self._round is not None else None
 
-    async def _send_request(self, pipeline: Pipe, request: NodesQuestion) -> None:
+    async def _send_request(self, pipeline: ReadPipeline, request: NodesRequest) -> None:
         """Send a request through the pipeline, first applying the oldest response if the pipeline is full."""
         if pipeline.is_full:
             self._apply_response(*await pipeline.receive())
@@ -302,17 +308,17 @@ class TopicsFollower:
                 self._changed.drop(record.name, rows)
         await pipeline.send(request)
 
-    async def _drain_pipeline(self, pipeline: Pipe) -> None:
+    async def _drain_pipeline(self, pipeline: ReadPipeline) -> None:
         """Wait for all in-flight responses and apply them."""
         while len(pipeline):
             self._apply_response(*await pipeline.receive())
 
-    def _apply_response(self, request: NodesQuestion, response: bytes) -> None:
+    def _apply_response(self, request: NodesRequest, response: bytes) -> None:
         """Apply a response to the store, report the changes and schedule any follow-up reads."""
         outcome = self._store.apply_response(request, response)
         for record, _, _ in request.spans:
             if record.name in outcome.unsettled:
-                self._unsettled.setdefault(record.name, UNSETTLED_TIMES)
+                self._unsettled.setdefault(record.name, MAX_UNSETTLED_READS)
             else:
                 self._unsettled.pop(record.name, None)
         self._reporter.report_outcome(outcome)
@@ -336,7 +342,7 @@ class TopicsFollower:
 
 
 # Batched reads of topic znodes. The next batch is in flight while the current one is processed.
-class NodesPiece(NamedTuple):
+class TopicNodeBatch(NamedTuple):
     """A batch of topic names with the raw response that contains their znodes."""
 
     names: Sequence[str]
@@ -345,13 +351,15 @@ class NodesPiece(NamedTuple):
     is_last: bool
 
 
-async def own_nodes(session: ZkSession, names: Sequence[str]) -> AsyncGenerator[NodesPiece, None]:
+async def read_topic_batches(
+    session: ZkSession, names: Sequence[str]
+) -> AsyncGenerator[TopicNodeBatch, None]:
     """Yield the znodes of the named topics in order, in batches, prefetching the next batch.
 
     Raises NoResponseError if the connection breaks.
     """
-    starts = range(0, len(names), AT_ONCE)
-    batches = [names[start : start + AT_ONCE] for start in starts]
+    starts = range(0, len(names), TOPIC_BATCH_SIZE)
+    batches = [names[start : start + TOPIC_BATCH_SIZE] for start in starts]
     prefetch: asyncio.Task[bytes] | None = None
     try:
         for number, batch in enumerate(batches):
@@ -361,7 +369,7 @@ async def own_nodes(session: ZkSession, names: Sequence[str]) -> AsyncGenerator[
                 None if is_last else asyncio.create_task(_read_topic_nodes(session, batches[number + 1]))
             )
             await asyncio.sleep(0)  # Send the prefetch before this batch is processed.
-            yield NodesPiece(batch, await current, is_last)
+            yield TopicNodeBatch(batch, await current, is_last)
     finally:
         if prefetch is not None:
             prefetch.cancel()

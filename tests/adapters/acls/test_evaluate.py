@@ -4,8 +4,14 @@ from itertools import product
 
 import pytest
 
-from ktui.adapters.acls.evaluate import IMPLYING, OPERATIONS, AccessAnswer, may, verdicts
-from ktui.adapters.acls.model import ALL, AclEntry, Pattern, Permission, ResourceKind
+from ktui.adapters.acls.evaluate import (
+    IMPLIED_BY,
+    OPERATIONS,
+    AccessDecision,
+    evaluate_access,
+    evaluate_all_operations,
+)
+from ktui.adapters.acls.model import ALL_OPERATIONS, AclEntry, AclPatternType, Permission, ResourceKind
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 
 ALICE, BOB, ALL_USERS = "User:alice", "User:bob", "User:*"
@@ -13,7 +19,7 @@ ALICE, BOB, ALL_USERS = "User:alice", "User:bob", "User:*"
 
 def rule(operation: str, **changes: str) -> AclEntry:
     values = {
-        "principal": ALICE, "kind": ResourceKind.TOPIC, "name": "orders", "pattern": Pattern.LITERAL,
+        "principal": ALICE, "kind": ResourceKind.TOPIC, "name": "orders", "pattern": AclPatternType.LITERAL,
         "operation": operation, "permission": Permission.ALLOW, **changes,
     }  # fmt: skip
     return AclEntry(**values)
@@ -21,83 +27,96 @@ def rule(operation: str, **changes: str) -> AclEntry:
 
 def answer(
     entries: list[AclEntry], operation: AclOperation, topic: str = "orders", **given: str
-) -> AccessAnswer:
-    return may(entries, given.pop("principal", ALICE), operation, ResourceKind.TOPIC, topic, **given).answer  # type: ignore[arg-type]
+) -> AccessDecision:
+    return evaluate_access(
+        entries, given.pop("principal", ALICE), operation, ResourceKind.TOPIC, topic, **given
+    ).answer  # type: ignore[arg-type]
 
 
 def test_without_any_rule_about_it_the_authorizers_setting_decides() -> None:
-    assert answer([], AclOperation.READ) is AccessAnswer.NO_RULE
-    assert answer([rule(AclOperation.READ, name="other")], AclOperation.READ) is AccessAnswer.NO_RULE
+    assert answer([], AclOperation.READ) is AccessDecision.NO_RULE
+    assert answer([rule(AclOperation.READ, name="other")], AclOperation.READ) is AccessDecision.NO_RULE
     assert (
-        answer([rule(AclOperation.READ, kind=ResourceKind.GROUP)], AclOperation.READ) is AccessAnswer.NO_RULE
+        answer([rule(AclOperation.READ, kind=ResourceKind.GROUP)], AclOperation.READ)
+        is AccessDecision.NO_RULE
     )
 
 
 def test_a_rule_for_somebody_else_closes_the_resource() -> None:
-    assert answer([rule(AclOperation.READ, principal=BOB)], AclOperation.READ) is AccessAnswer.NOT_ALLOWED
-    assert answer([rule(AclOperation.WRITE)], AclOperation.READ) is AccessAnswer.NOT_ALLOWED
+    assert answer([rule(AclOperation.READ, principal=BOB)], AclOperation.READ) is AccessDecision.NOT_ALLOWED
+    assert answer([rule(AclOperation.WRITE)], AclOperation.READ) is AccessDecision.NOT_ALLOWED
 
 
 @pytest.mark.parametrize(
     "entry",
     [
         rule(AclOperation.READ),
-        rule(ALL),
+        rule(ALL_OPERATIONS),
         rule(AclOperation.READ, principal=ALL_USERS),
         rule(AclOperation.READ, name="*"),
-        rule(AclOperation.READ, name="ord", pattern=Pattern.PREFIXED),
-        rule(AclOperation.READ, name="orders", pattern=Pattern.PREFIXED),
+        rule(AclOperation.READ, name="ord", pattern=AclPatternType.PREFIXED),
+        rule(AclOperation.READ, name="orders", pattern=AclPatternType.PREFIXED),
     ],
 )
 def test_names_prefixes_and_wildcards(entry: AclEntry) -> None:
-    told = may([entry], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders")
-    assert (told.answer, told.decided_by) == (AccessAnswer.ALLOWED, (entry,))
+    told = evaluate_access([entry], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders")
+    assert (told.answer, told.decided_by) == (AccessDecision.ALLOWED, (entry,))
     assert entry.text in told.explanation
 
 
 def test_a_prefix_that_is_a_star_and_a_name_that_is_one() -> None:
     assert (
-        answer([rule(AclOperation.READ, name="*", pattern=Pattern.PREFIXED)], AclOperation.READ)
-        is AccessAnswer.NO_RULE
+        answer([rule(AclOperation.READ, name="*", pattern=AclPatternType.PREFIXED)], AclOperation.READ)
+        is AccessDecision.NO_RULE
     )
-    assert answer([rule(AclOperation.READ, name="ord")], AclOperation.READ) is AccessAnswer.NO_RULE
+    assert answer([rule(AclOperation.READ, name="ord")], AclOperation.READ) is AccessDecision.NO_RULE
 
 
 def test_a_denial_wins_over_everything_that_allows() -> None:
-    denial = rule(ALL, permission=Permission.DENY, principal=ALL_USERS, name="ord", pattern=Pattern.PREFIXED)
-    told = may([rule(ALL), denial], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders")
-    assert (told.answer, told.decided_by) == (AccessAnswer.DENIED, (denial,))
+    denial = rule(
+        ALL_OPERATIONS,
+        permission=Permission.DENY,
+        principal=ALL_USERS,
+        name="ord",
+        pattern=AclPatternType.PREFIXED,
+    )
+    told = evaluate_access(
+        [rule(ALL_OPERATIONS), denial], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders"
+    )
+    assert (told.answer, told.decided_by) == (AccessDecision.DENIED, (denial,))
 
 
-@pytest.mark.parametrize(("implied", "by"), [(i, by) for i, many in IMPLYING.items() for by in many])
+@pytest.mark.parametrize(("implied", "by"), [(i, by) for i, many in IMPLIED_BY.items() for by in many])
 def test_what_is_implied_by_an_allowance_is_not_denied_by_a_denial(
     implied: AclOperation, by: AclOperation
 ) -> None:
-    assert answer([rule(by)], implied) is AccessAnswer.ALLOWED
-    assert answer([rule(implied)], by) is AccessAnswer.NOT_ALLOWED
-    denied = [rule(ALL), rule(by, permission=Permission.DENY)]
-    assert answer(denied, implied) is AccessAnswer.ALLOWED
-    assert answer(denied, by) is AccessAnswer.DENIED
+    assert answer([rule(by)], implied) is AccessDecision.ALLOWED
+    assert answer([rule(implied)], by) is AccessDecision.NOT_ALLOWED
+    denied = [rule(ALL_OPERATIONS), rule(by, permission=Permission.DENY)]
+    assert answer(denied, implied) is AccessDecision.ALLOWED
+    assert answer(denied, by) is AccessDecision.DENIED
 
 
 def test_hosts() -> None:
     here = rule(AclOperation.READ, host="10.0.0.1")
-    assert answer([here], AclOperation.READ, host="10.0.0.1") is AccessAnswer.ALLOWED
-    assert answer([here], AclOperation.READ, host="10.0.0.2") is AccessAnswer.NOT_ALLOWED
-    told = may([here], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders")
-    assert (told.answer, told.elsewhere) == (AccessAnswer.NOT_ALLOWED, (here,))
+    assert answer([here], AclOperation.READ, host="10.0.0.1") is AccessDecision.ALLOWED
+    assert answer([here], AclOperation.READ, host="10.0.0.2") is AccessDecision.NOT_ALLOWED
+    told = evaluate_access([here], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders")
+    assert (told.answer, told.elsewhere) == (AccessDecision.NOT_ALLOWED, (here,))
     denied = rule(AclOperation.READ, host="10.0.0.1", permission=Permission.DENY)
-    told = may([rule(ALL), denied], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders")
-    assert (told.answer, told.elsewhere) == (AccessAnswer.ALLOWED, (denied,))
+    told = evaluate_access(
+        [rule(ALL_OPERATIONS), denied], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders"
+    )
+    assert (told.answer, told.elsewhere) == (AccessDecision.ALLOWED, (denied,))
     assert "The result differs for some hosts" in told.explanation
 
 
 def test_every_operation_of_a_kind_is_judged() -> None:
     for kind in ResourceKind:
-        assert list(verdicts([], ALICE, kind, "x")) == list(OPERATIONS[kind])
+        assert list(evaluate_all_operations([], ALICE, kind, "x")) == list(OPERATIONS[kind])
 
 
-def plainly(entries: list[AclEntry], operation: AclOperation) -> AccessAnswer:
+def plainly(entries: list[AclEntry], operation: AclOperation) -> AccessDecision:
     """The same rules written another way: as loops over the rules, one after the other."""
     about = False
     allowed = False
@@ -110,20 +129,24 @@ def plainly(entries: list[AclEntry], operation: AclOperation) -> AccessAnswer:
         if entry.principal not in (ALICE, ALL_USERS):
             continue
         if entry.permission == "Deny" and entry.operation in ("All", operation.value):
-            return AccessAnswer.DENIED
+            return AccessDecision.DENIED
         if entry.permission == "Allow":
             implied = {"Describe": "Read Write Delete Alter", "DescribeConfigs": "AlterConfigs"}
             words = implied.get(operation.value, "").split()
             allowed = allowed or entry.operation in ("All", operation.value, *words)
-    return (AccessAnswer.ALLOWED if allowed else AccessAnswer.NOT_ALLOWED) if about else AccessAnswer.NO_RULE
+    return (
+        (AccessDecision.ALLOWED if allowed else AccessDecision.NOT_ALLOWED)
+        if about
+        else AccessDecision.NO_RULE
+    )
 
 
 def test_against_a_plain_reading_of_the_rules() -> None:
     shapes = product(
         (ALICE, BOB, ALL_USERS),
         ("orders", "ord", "*", "other"),
-        Pattern,
-        (ALL, AclOperation.READ, AclOperation.DESCRIBE, AclOperation.ALTER_CONFIGS),
+        AclPatternType,
+        (ALL_OPERATIONS, AclOperation.READ, AclOperation.DESCRIBE, AclOperation.ALTER_CONFIGS),
         Permission,
     )
     every = [

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.acls.evaluate import AccessAnswer, may
+from ktui.adapters.acls.evaluate import AccessDecision, evaluate_access
 from ktui.adapters.acls.hosts import cluster_supports_cidr, host_matches
 from ktui.adapters.acls.model import Permission, ResourceKind
-from ktui.adapters.changes.acls.idle_rules import idle_warnings
+from ktui.adapters.changes.acls.idle_rules import ineffective_acl_warnings
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode
 from ktui.tui.cli.acls.reading import verdict_document
@@ -48,22 +48,24 @@ def test_hosts_match_as_on_kafka_4_4(acl_host: str, client: str, matches: bool |
 @pytest.mark.parametrize(
     ("allow", "deny", "has_cidr", "answer", "allowed"),
     [
-        ("10.0.0.0/8", "11.0.0.0/8", True, AccessAnswer.ALLOWED, True),
-        ("10.0.0.0/8", "11.0.0.0/8", False, AccessAnswer.NOT_ALLOWED, False),
-        ("10.0.0.0/8", "11.0.0.0/8", None, AccessAnswer.UNKNOWN, None),
-        ("*", "10.0.0.0/8", True, AccessAnswer.DENIED, False),
-        ("*", "10.0.0.0/8", False, AccessAnswer.ALLOWED, True),
-        ("*", "10.0.0.0/8", None, AccessAnswer.UNKNOWN, None),
-        ("*", "11.0.0.0/8", None, AccessAnswer.ALLOWED, True),
-        ("10.0.0.0/8", "10.0.0.1", None, AccessAnswer.DENIED, False),
-        ("11.0.0.1", "10.0.0.0/8", None, AccessAnswer.NOT_ALLOWED, False),
+        ("10.0.0.0/8", "11.0.0.0/8", True, AccessDecision.ALLOWED, True),
+        ("10.0.0.0/8", "11.0.0.0/8", False, AccessDecision.NOT_ALLOWED, False),
+        ("10.0.0.0/8", "11.0.0.0/8", None, AccessDecision.UNKNOWN, None),
+        ("*", "10.0.0.0/8", True, AccessDecision.DENIED, False),
+        ("*", "10.0.0.0/8", False, AccessDecision.ALLOWED, True),
+        ("*", "10.0.0.0/8", None, AccessDecision.UNKNOWN, None),
+        ("*", "11.0.0.0/8", None, AccessDecision.ALLOWED, True),
+        ("10.0.0.0/8", "10.0.0.1", None, AccessDecision.DENIED, False),
+        ("11.0.0.1", "10.0.0.0/8", None, AccessDecision.NOT_ALLOWED, False),
     ],
 )
 def test_the_answer_is_unknown_only_if_cidr_support_decides_it(
-    allow: str, deny: str, has_cidr: bool | None, answer: AccessAnswer, allowed: bool | None
+    allow: str, deny: str, has_cidr: bool | None, answer: AccessDecision, allowed: bool | None
 ) -> None:
     acls = [rule(READ, host=allow), rule(READ, host=deny, permission=Permission.DENY)]
-    verdict = may(acls, ALICE, READ, ResourceKind.TOPIC, "orders", host="10.0.0.1", has_cidr=has_cidr)
+    verdict = evaluate_access(
+        acls, ALICE, READ, ResourceKind.TOPIC, "orders", host="10.0.0.1", has_cidr=has_cidr
+    )
     assert (verdict.answer, verdict_document(READ, verdict)["allowed"]) == (answer, allowed)
     assert ("10.0.0.0/8" in verdict.explanation and "4.4" in verdict.explanation) is (allowed is None)
 
@@ -71,7 +73,10 @@ def test_the_answer_is_unknown_only_if_cidr_support_decides_it(
 @pytest.mark.parametrize("has_cidr", [True, False])
 def test_a_range_is_listed_as_an_exception_only_if_brokers_apply_it(has_cidr: bool) -> None:
     acls = [rule(READ), rule(READ, host="10.0.0.0/8", permission=Permission.DENY)]
-    assert bool(may(acls, ALICE, READ, ResourceKind.TOPIC, "orders", has_cidr=has_cidr).elsewhere) is has_cidr
+    assert (
+        bool(evaluate_access(acls, ALICE, READ, ResourceKind.TOPIC, "orders", has_cidr=has_cidr).elsewhere)
+        is has_cidr
+    )
 
 
 @pytest.mark.parametrize(
@@ -100,6 +105,6 @@ def test_cidr_support_follows_the_releases_of_the_brokers(
 
 def test_only_hosts_that_cannot_match_get_a_warning() -> None:
     for host in ("10.0.0.0/8", "2001:db8::/32", "2001:db8:0:0:0:0:0:1", "10.0.0.1"):
-        assert not list(idle_warnings(rule(READ, host=host), has_cidr=True))
-    (warning,) = idle_warnings(rule(READ, host="10.0.0.0/8"), has_cidr=False)
+        assert not list(ineffective_acl_warnings(rule(READ, host=host), has_cidr=True))
+    (warning,) = ineffective_acl_warnings(rule(READ, host="10.0.0.0/8"), has_cidr=False)
     assert warning.startswith("10.0.0.0/8 matches no client")

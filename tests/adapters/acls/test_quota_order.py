@@ -8,7 +8,7 @@ import pytest
 
 from ktui.adapters.acls.model import Quota
 from ktui.adapters.acls.quota_limits import limits_text, value_text
-from ktui.adapters.acls.quota_order import Entity, closer, entity_text, instead
+from ktui.adapters.acls.quota_order import Entity, entity_text, fallback_quotas, overriding_quotas
 
 KEY = "producer_byte_rate"
 CLOSEST_FIRST: tuple[Entity, ...] = (
@@ -25,23 +25,23 @@ def quota(entity: Entity, key: str = KEY) -> Quota:
 @pytest.mark.parametrize(("one", "other"), [*combinations(CLOSEST_FIRST, 2)])
 def test_the_closer_one_wins(one: Entity, other: Entity) -> None:
     both = [quota(other), quota(one)]
-    assert list(closer(other, KEY, both)) == [quota(one)]
-    assert list(closer(one, KEY, both)) == []
-    assert list(instead(one, KEY, both)) == [quota(other)]
+    assert list(overriding_quotas(other, KEY, both)) == [quota(one)]
+    assert list(overriding_quotas(one, KEY, both)) == []
+    assert list(fallback_quotas(one, KEY, both)) == [quota(other)]
 
 
 def test_others_names_and_other_limits_do_not_matter() -> None:
     others = [quota({"user": "bob"}), quota({"ip": "10.0.0.1"}), quota({"user": None}, "request_percentage")]
-    assert list(closer({"user": "ann"}, KEY, others)) == []
-    assert list(instead({"user": "ann"}, KEY, others)) == []
-    assert list(closer({"ip": None}, KEY, others)) == [others[1]]
+    assert list(overriding_quotas({"user": "ann"}, KEY, others)) == []
+    assert list(fallback_quotas({"user": "ann"}, KEY, others)) == []
+    assert list(overriding_quotas({"ip": None}, KEY, others)) == [others[1]]
 
 
 def test_behind_one_for_all_of_them_nothing_holds() -> None:
     chain = [quota(entity) for entity in CLOSEST_FIRST]
-    assert list(instead({"user": "ann", "client-id": "app"}, KEY, chain)) == chain[1:2]
-    assert list(instead({"user": "ann"}, KEY, chain)) == chain[:2]
-    assert list(instead({"client-id": "app"}, KEY, chain[5:])) == chain[5:6]
+    assert list(fallback_quotas({"user": "ann", "client-id": "app"}, KEY, chain)) == chain[1:2]
+    assert list(fallback_quotas({"user": "ann"}, KEY, chain)) == chain[:2]
+    assert list(fallback_quotas({"client-id": "app"}, KEY, chain[5:])) == chain[5:6]
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.alerts.book import OWED_S, AlertBook
+from ktui.adapters.alerts.book import MAX_UNDELIVERED_AGE_S, AlertTracker
 from ktui.adapters.alerts.model import Sighting
 from ktui.adapters.problems.model import Severity
 
@@ -23,11 +23,11 @@ WELL, UNKNOWN, RESTART = "well", "unknown", "restart"
 
 def told(*course: tuple[Sighting | str, int]) -> list[tuple[int, str]]:
     """From how it is for so many seconds to when what is told."""
-    book, now, news = AlertBook("prod"), BEGIN, list[tuple[int, str]]()
+    book, now, news = AlertTracker("prod"), BEGIN, list[tuple[int, str]]()
     kept = json.dumps(book.document())
     for state, seconds in course:
         if state == RESTART:
-            book, now = AlertBook.from_document("prod", json.loads(kept)), now + seconds
+            book, now = AlertTracker.from_document("prod", json.loads(kept)), now + seconds
             continue
         for _ in range(seconds):
             seen = [state] if isinstance(state, Sighting) else []
@@ -130,12 +130,12 @@ def test_restarts_change_nothing_but_seconds(seed: int) -> None:
 
 
 def test_an_ended_alert_stays_until_all_know_it_or_for_a_day() -> None:
-    book = AlertBook("prod")
+    book = AlertTracker("prod")
     for now in range(BEGIN, BEGIN + 200):
         book.update([GONE] if now < BEGIN + 100 else [], lambda *_: True, now)
     (entry,) = book.entries
     entry.knows_end.add("one")
     book.prune_delivered(["one", "other"], BEGIN + 200)
     assert book.entries == [entry]
-    book.prune_delivered(["one", "other"], BEGIN + 200 + OWED_S)
+    book.prune_delivered(["one", "other"], BEGIN + 200 + MAX_UNDELIVERED_AGE_S)
     assert book.entries == []

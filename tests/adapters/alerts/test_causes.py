@@ -6,66 +6,82 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.alerts.causes import HOLDS_S, is_seen_well, partly_blind, sightings
+from ktui.adapters.alerts.causes import (
+    PENDING_PERIODS_S,
+    is_confirmed_recovered,
+    partly_blind_sightings,
+    problem_sightings,
+)
 from ktui.adapters.cluster.model import (
-    HIDDEN,
+    HIDDEN_TOPICS,
     MIN_ISR,
     NOT_REPORTED,
     BrokerState,
     ClusterSnapshot,
-    DirectoryUse,
-    Fault,
-    Sizes,
+    DiskSizes,
+    LogDirUsage,
+    ReadFailure,
 )
-from ktui.adapters.connectors.model import NOT_ASKED, ConnectorsView
+from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
 from ktui.adapters.groups.model import LagStatus
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.book import ProblemsView
-from ktui.adapters.problems.model import About, Kind, Problem, Severity
+from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, up
 from tests.tui import builders
 from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, small, without_broker_2
 from tests.tui.made_up_groups import detail, listed, part, view
 
 LONG_S = 100_000.0
-SILENT_WORKER = ConnectorsView(reason="No worker answers")
+SILENT_WORKER = ConnectorsSnapshot(reason="No worker answers")
 
 
 def picture(
-    snapshot: ClusterSnapshot, groups: GroupsView = EMPTY_GROUPS, connectors: ConnectorsView = NOT_ASKED
-) -> ClusterPicture:
-    problems = ProblemWatch().check(snapshot, groups, connectors, now=NOW)
-    return ClusterPicture(snapshot, groups=groups, connectors=connectors, problems=problems)
+    snapshot: ClusterSnapshot,
+    groups: GroupsSnapshot = EMPTY_GROUPS,
+    connectors: ConnectorsSnapshot = CONNECT_NOT_CONFIGURED,
+) -> ClusterState:
+    problems = ProblemDetector().check(snapshot, groups, connectors, now=NOW)
+    return ClusterState(snapshot, groups=groups, connectors=connectors, problems=problems)
 
 
 def test_every_kind_has_a_hold_or_is_only_a_note() -> None:
-    notes = {Kind.ONE_COPY, Kind.VERSIONS_DIFFER, Kind.DELETION_WAITS, Kind.LEADERS_AWAY}
-    assert set(Kind) - HOLDS_S.keys() == notes | {Kind.GROUP_OFF_BY_ONE}
+    notes = {
+        ProblemKind.ONE_COPY,
+        ProblemKind.VERSIONS_DIFFER,
+        ProblemKind.DELETION_WAITS,
+        ProblemKind.LEADERS_AWAY,
+    }
+    assert set(ProblemKind) - PENDING_PERIODS_S.keys() == notes | {ProblemKind.GROUP_OFF_BY_ONE}
 
 
 def test_a_missing_broker_is_one_sighting_whatever_it_takes_along() -> None:
-    (seen,) = sightings(picture(without_broker_2(small())), lambda problem: {"summary": problem.key})
+    (seen,) = problem_sightings(picture(without_broker_2(small())), lambda problem: {"summary": problem.key})
     assert (seen.key, seen.severity, seen.hold_s, seen.subject) == ("broker-missing:2", "red", 60, "2")
     assert seen.annotations == {"summary": "broker-missing:2"}
 
 
 def test_a_fenced_broker_is_the_same_cause_as_a_missing_one() -> None:
     fenced = replace(small(), brokers=(broker(1), broker(2, BrokerState.FENCED), broker(3)))
-    (seen,) = sightings(picture(fenced), lambda _: {})
+    (seen,) = problem_sightings(picture(fenced), lambda _: {})
     assert (seen.key, seen.cause) == ("broker-fenced:2", "broker-missing:2")
 
 
-@pytest.mark.parametrize("kind", HOLDS_S)
-def test_nothing_is_well_before_anything_is_known(kind: Kind) -> None:
-    assert not is_seen_well(kind, "1", ClusterPicture(), LONG_S)
-    assert is_seen_well(kind, "1", picture(small(), view()), LONG_S)
+@pytest.mark.parametrize("kind", PENDING_PERIODS_S)
+def test_nothing_is_well_before_anything_is_known(kind: ProblemKind) -> None:
+    assert not is_confirmed_recovered(kind, "1", ClusterState(), LONG_S)
+    assert is_confirmed_recovered(kind, "1", picture(small(), view()), LONG_S)
 
 
 def test_a_topic_is_not_well_because_its_trouble_is_listed_with_a_broker_now() -> None:
-    assert not is_seen_well(Kind.UNDER_MIN_ISR, "orders", picture(without_broker_2(small())), LONG_S)
-    assert is_seen_well(Kind.UNDER_MIN_ISR, "payments", picture(without_broker_2(small())), LONG_S)
+    assert not is_confirmed_recovered(
+        ProblemKind.UNDER_MIN_ISR, "orders", picture(without_broker_2(small())), LONG_S
+    )
+    assert is_confirmed_recovered(
+        ProblemKind.UNDER_MIN_ISR, "payments", picture(without_broker_2(small())), LONG_S
+    )
 
 
 @pytest.mark.parametrize(
@@ -78,84 +94,95 @@ def test_too_few_copies_in_sync_are_not_over_when_it_is_worse_or_the_minimum_is_
     orders = builders.topic(
         "orders", [partition(0, (1, 2, 3), in_sync)], settings=replace(SETTINGS, min_isr=least)
     )
-    assert is_seen_well(Kind.UNDER_MIN_ISR, "orders", picture(kraft([orders])), LONG_S) is is_well
+    assert (
+        is_confirmed_recovered(ProblemKind.UNDER_MIN_ISR, "orders", picture(kraft([orders])), LONG_S)
+        is is_well
+    )
 
 
 def test_a_controller_is_not_back_while_the_quorum_is_not_known() -> None:
-    assert not is_seen_well(Kind.CONTROLLER_MISSING, None, picture(replace(small(), quorum=None)), LONG_S)
+    assert not is_confirmed_recovered(
+        ProblemKind.CONTROLLER_MISSING, None, picture(replace(small(), quorum=None)), LONG_S
+    )
 
 
 def test_a_full_disk_is_not_well_because_it_failed() -> None:
-    failed = Sizes(directories={1: (DirectoryUse("/data", "KAFKA_STORAGE_ERROR", None, None),)})
-    assert not is_seen_well(Kind.DISK_FULL, "1", picture(replace(small(), sizes=failed)), LONG_S)
+    failed = DiskSizes(directories={1: (LogDirUsage("/data", "KAFKA_STORAGE_ERROR", None, None),)})
+    assert not is_confirmed_recovered(
+        ProblemKind.DISK_FULL, "1", picture(replace(small(), sizes=failed)), LONG_S
+    )
 
 
 def test_failed_tasks_are_the_same_cause_as_their_failed_connector() -> None:
-    kinds = (Kind.TASK_FAILED, Kind.CONNECTOR_FAILED)
-    both = ProblemsView(tuple(Problem(kind, About(connector="sink"), Severity.RED) for kind in kinds))
-    assert {one.key: one.cause for one in sightings(ClusterPicture(problems=both), lambda _: {})} == {
+    kinds = (ProblemKind.TASK_FAILED, ProblemKind.CONNECTOR_FAILED)
+    both = ProblemsSnapshot(
+        tuple(Problem(kind, ProblemSubject(connector="sink"), Severity.RED) for kind in kinds)
+    )
+    assert {one.key: one.cause for one in problem_sightings(ClusterState(problems=both), lambda _: {})} == {
         "task-failed:sink": "connector-failed:sink",
         "connector-failed:sink": "connector-failed:sink",
     }
 
 
 def test_a_disk_is_not_well_while_its_broker_does_not_tell_or_its_growth_is_not_known() -> None:
-    assert not is_seen_well(Kind.DISK_FULL, "1", picture(replace(small(), sizes=Sizes())), LONG_S)
-    assert not is_seen_well(Kind.DISK_FULL, "1", picture(small()), 600)
+    assert not is_confirmed_recovered(
+        ProblemKind.DISK_FULL, "1", picture(replace(small(), sizes=DiskSizes())), LONG_S
+    )
+    assert not is_confirmed_recovered(ProblemKind.DISK_FULL, "1", picture(small()), 600)
 
 
 def test_a_group_that_is_not_judged_yet_is_not_well() -> None:
     late = view(listed("g"), details={"g": detail("g", part(0, 5, 900))})
-    assert not is_seen_well(Kind.GROUP_STUCK, "g", picture(small(), late), 100)
-    assert is_seen_well(Kind.GROUP_STUCK, "g", picture(small(), late), 600)
-    assert is_seen_well(Kind.GROUP_STUCK, "billing", picture(small(), view()), 1)
+    assert not is_confirmed_recovered(ProblemKind.GROUP_STUCK, "g", picture(small(), late), 100)
+    assert is_confirmed_recovered(ProblemKind.GROUP_STUCK, "g", picture(small(), late), 600)
+    assert is_confirmed_recovered(ProblemKind.GROUP_STUCK, "billing", picture(small(), view()), 1)
 
 
 @pytest.mark.parametrize(("committed", "is_well"), [(5, False), (900, True)])
 def test_a_stuck_group_is_not_well_because_its_consumers_died(committed: int, is_well: bool) -> None:
     left = part(0, committed, 900, member=None, status=LagStatus.OK if is_well else LagStatus.STOPPED)
     empty = picture(small(), view(listed("g"), details={"g": detail("g", left, members=())}))
-    assert not empty.problems.of(Kind.GROUP_STUCK)
-    assert is_seen_well(Kind.GROUP_STUCK, "g", empty, LONG_S) is is_well
+    assert not empty.problems.of(ProblemKind.GROUP_STUCK)
+    assert is_confirmed_recovered(ProblemKind.GROUP_STUCK, "g", empty, LONG_S) is is_well
 
 
 @pytest.mark.parametrize("is_partial", [False, True])
 def test_a_group_without_members_and_offsets_is_well_at_once_unless_they_are_hidden(is_partial: bool) -> None:
     bare = replace(detail("g", members=()), is_partial=is_partial)
     seen = picture(small(), view(listed("g"), details={"g": bare}))
-    assert is_seen_well(Kind.GROUP_BEHIND, "g", seen, 100) is not is_partial
+    assert is_confirmed_recovered(ProblemKind.GROUP_BEHIND, "g", seen, 100) is not is_partial
 
 
 def test_a_group_without_members_is_not_well_because_its_offsets_could_not_be_read() -> None:
     unread = replace(detail("g", members=()), reason="the coordinator is loading")
     seen = picture(small(), view(listed("g"), details={"g": unread}))
-    assert not is_seen_well(Kind.GROUP_BEHIND, "g", seen, 100)
+    assert not is_confirmed_recovered(ProblemKind.GROUP_BEHIND, "g", seen, 100)
 
 
 @pytest.mark.parametrize("behind_s", [None, 2.0])
 def test_a_group_whose_lag_dips_is_well_once_its_age_is_known(behind_s: float | None) -> None:
     dips = detail("g", part(0, 5, 900, status=LagStatus.OK, behind_s=behind_s))
     seen = picture(small(), view(listed("g"), details={"g": dips}))
-    assert is_seen_well(Kind.GROUP_BEHIND, "g", seen, LONG_S) is (behind_s is not None)
+    assert is_confirmed_recovered(ProblemKind.GROUP_BEHIND, "g", seen, LONG_S) is (behind_s is not None)
 
 
 def test_a_group_is_not_deleted_because_its_coordinator_is_silent() -> None:
     silent = picture(small(), view(stale_coordinators=frozenset({1})))
-    assert not is_seen_well(Kind.GROUP_STUCK, "unlisted", silent, LONG_S)
-    assert not is_seen_well(Kind.GROUP_STUCK, "billing", silent, LONG_S)
+    assert not is_confirmed_recovered(ProblemKind.GROUP_STUCK, "unlisted", silent, LONG_S)
+    assert not is_confirmed_recovered(ProblemKind.GROUP_STUCK, "billing", silent, LONG_S)
 
 
 def test_a_silent_worker_heals_no_connector_and_is_told_itself() -> None:
     blind = picture(small(), connectors=SILENT_WORKER)
-    assert not is_seen_well(Kind.TASK_FAILED, None, blind, LONG_S)
-    (seen,) = partly_blind(blind)
+    assert not is_confirmed_recovered(ProblemKind.TASK_FAILED, None, blind, LONG_S)
+    (seen,) = partly_blind_sightings(blind)
     assert (seen.key, seen.is_explained) == ("watcher-blind:connectors", False)
     assert seen.annotations["description"] == "No worker answers"
 
 
 def test_topics_hidden_by_acls_raise_an_alert() -> None:
-    hidden = Fault(*HIDDEN, "needs Describe on Topic of 400 more topics", NOW)
-    (seen,) = partly_blind(picture(replace(small(), faults=(hidden,))))
+    hidden = ReadFailure(*HIDDEN_TOPICS, "needs Describe on Topic of 400 more topics", NOW)
+    (seen,) = partly_blind_sightings(picture(replace(small(), faults=(hidden,))))
     assert (seen.key, seen.annotations["description"]) == ("watcher-blind:topics", hidden.reason)
 
 
@@ -163,24 +190,26 @@ def test_a_short_isr_with_an_unreadable_min_isr_raises_an_alert() -> None:
     short = builders.topic(
         "orders", [partition(0, (1, 2, 3), (1,))], settings=replace(SETTINGS, min_isr=None)
     )
-    denied = Fault(MIN_ISR, "topics", "needs DescribeConfigs", NOW)
-    (seen,) = partly_blind(picture(kraft([short], faults=(denied,))))
+    denied = ReadFailure(MIN_ISR, "topics", "needs DescribeConfigs", NOW)
+    (seen,) = partly_blind_sightings(picture(kraft([short], faults=(denied,))))
     assert (seen.key, seen.is_explained) == ("watcher-blind:topics", False)
     assert seen.annotations["description"] == "min.insync.replicas is unknown: needs DescribeConfigs"
 
 
 def test_a_server_without_min_isr_raises_no_permanent_alert() -> None:
     old = [replace(broker(number), version="2.6") for number in (1, 2, 3)]
-    absent = Fault(MIN_ISR, "topics", f"1 or more topics: {NOT_REPORTED}", NOW)
+    absent = ReadFailure(MIN_ISR, "topics", f"1 or more topics: {NOT_REPORTED}", NOW)
     healthy = picture(replace(small(), brokers=tuple(old), faults=(absent,)))
     assert MIN_ISR in healthy.problems.not_known
-    assert not list(partly_blind(healthy))
+    assert not list(partly_blind_sightings(healthy))
 
 
 def test_a_missing_broker_explains_only_the_gap_in_groups() -> None:
-    snapshot = replace(without_broker_2(small()), faults=(Fault(*HIDDEN, "needs Describe", NOW),))
+    snapshot = replace(
+        without_broker_2(small()), faults=(ReadFailure(*HIDDEN_TOPICS, "needs Describe", NOW),)
+    )
     blind = picture(snapshot, view(stale_coordinators=frozenset({2})), SILENT_WORKER)
-    assert {one.key: one.is_explained for one in partly_blind(blind)} == {
+    assert {one.key: one.is_explained for one in partly_blind_sightings(blind)} == {
         "watcher-blind:topics": False,
         "watcher-blind:groups": True,
         "watcher-blind:connectors": False,
@@ -195,10 +224,12 @@ def test_the_timeline_tells_whether_a_broker_said_goodbye(before: BrokerState) -
         scripted.tell(scripted.brokers(up(1, 10), up(2, 11, state), up(3, 12)))
         scripted.wait(1)
     gone = replace(picture(scripted.reducer.snapshot), timeline=scripted.reducer.timeline.view)
-    (seen,) = sightings(gone, lambda _: {})
+    (seen,) = problem_sightings(gone, lambda _: {})
     assert (seen.cause, seen.is_planned) == ("broker-missing:2", before is BrokerState.SHUTTING_DOWN)
 
 
 def test_the_alert_of_a_topic_ends_when_it_is_deleted_and_not_when_it_is_hidden() -> None:
-    assert is_seen_well(Kind.UNDER_MIN_ISR, "deleted", picture(small()), LONG_S, {"secret"})
-    assert not is_seen_well(Kind.UNDER_MIN_ISR, "secret", picture(small()), LONG_S, {"secret"})
+    assert is_confirmed_recovered(ProblemKind.UNDER_MIN_ISR, "deleted", picture(small()), LONG_S, {"secret"})
+    assert not is_confirmed_recovered(
+        ProblemKind.UNDER_MIN_ISR, "secret", picture(small()), LONG_S, {"secret"}
+    )

@@ -19,12 +19,18 @@ from types import SimpleNamespace
 import pytest
 
 from ktui.adapters.alerts import courier, receivers
-from ktui.adapters.alerts.book import AlertBook
-from ktui.adapters.alerts.courier import Courier
+from ktui.adapters.alerts.book import AlertTracker
+from ktui.adapters.alerts.courier import AlertSender
 from ktui.adapters.alerts.model import Alert, Sighting
-from ktui.adapters.alerts.receivers import AlertRefused, CommandReceiver, NotDelivered, Receiver, WebReceiver
+from ktui.adapters.alerts.receivers import (
+    AlertDeliveryError,
+    AlertRejectedError,
+    CommandReceiver,
+    Receiver,
+    WebReceiver,
+)
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.login_tries import LoginTries
+from ktui.adapters.common.login_tries import LoginBackoff
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.problems.model import Severity
 from tests.support.network.strangers import closed_port
@@ -50,7 +56,7 @@ class Course:
     """A book in which things break and heal."""
 
     def __init__(self) -> None:
-        self.book, self._now = AlertBook("prod"), BEGIN
+        self.book, self._now = AlertTracker("prod"), BEGIN
 
     def wrong(self, *keys: str) -> None:
         """These and no others, for long enough."""
@@ -61,8 +67,8 @@ class Course:
 
     async def deliver(self, receiver: Receiver) -> None:
         """As a watcher that has just been started."""
-        self.book = AlertBook.from_document("prod", json.loads(json.dumps(self.book.document())))
-        await Courier(receiver, self.book, lambda: None, lambda _: None).deliver()
+        self.book = AlertTracker.from_document("prod", json.loads(json.dumps(self.book.document())))
+        await AlertSender(receiver, self.book, lambda: None, lambda _: None).deliver()
 
 
 def test_a_webhook_gets_the_document_of_version_4_at_its_whole_address(hook: Webhook) -> None:
@@ -86,10 +92,12 @@ def test_a_webhook_gets_the_document_of_version_4_at_its_whole_address(hook: Web
     )
 
 
-@pytest.mark.parametrize(("status", "error"), [(302, AlertRefused), (401, AlertRefused), (503, NotDelivered)])
+@pytest.mark.parametrize(
+    ("status", "error"), [(302, AlertRejectedError), (401, AlertRejectedError), (503, AlertDeliveryError)]
+)
 def test_only_an_answer_of_2xx_is_a_delivery(hook: Webhook, status: int, error: type[Exception]) -> None:
     hook.status = status
-    with pytest.raises(NotDelivered, match=f"^it returned HTTP {status} [A-Za-z ]+$") as raised:
+    with pytest.raises(AlertDeliveryError, match=f"^it returned HTTP {status} [A-Za-z ]+$") as raised:
         web(f"{hook.url}?token=s3cret").send([ALERT])
     assert raised.type is error
 
@@ -98,21 +106,21 @@ def test_a_refused_login_is_tried_seldom_and_never_given_up(
     hook: Webhook, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     now = 0.0
-    monkeypatch.setattr(receivers, "LoginTries", lambda: LoginTries(lambda: now))
+    monkeypatch.setattr(receivers, "LoginBackoff", lambda: LoginBackoff(lambda: now))
     receiver = web(f"http://me:wrong@{hook.place}/")
     for now in (0, 30, 630):  # noqa: B007 - the clock reads it
         hook.status = 401
-        with pytest.raises(AlertRefused, match="401"):
+        with pytest.raises(AlertRejectedError, match="401"):
             receiver.send([ALERT])
         hook.status = 200
-        with pytest.raises(AlertRefused, match="401"):
+        with pytest.raises(AlertRejectedError, match="401"):
             receiver.send([ALERT])
     now = 1_230
     receiver.send([ALERT])
 
 
 def test_nobody_listens(hook: Webhook) -> None:
-    with pytest.raises(NotDelivered, match=r"^connection refused$"):
+    with pytest.raises(AlertDeliveryError, match=r"^connection refused$"):
         web(f"http://{closed_port()}/s3cret").send([ALERT])
 
 
@@ -139,10 +147,10 @@ def test_what_a_command_prints_is_not_mixed_with_the_alerts(capfd: pytest.Captur
 
 
 def test_a_command_that_fails_or_hangs_has_not_taken_it(monkeypatch: pytest.MonkeyPatch) -> None:
-    with pytest.raises(AlertRefused, match="it exited with status 1"):
+    with pytest.raises(AlertRejectedError, match="it exited with status 1"):
         CommandReceiver("false", "-").send([ALERT])
-    monkeypatch.setattr(receivers, "COMMAND_S", 0.05)
-    with pytest.raises(NotDelivered, match="did not finish within"):
+    monkeypatch.setattr(receivers, "COMMAND_TIMEOUT_S", 0.05)
+    with pytest.raises(AlertDeliveryError, match="did not finish within"):
         CommandReceiver("sleep 1000", "-").send([ALERT])
 
 
@@ -154,7 +162,7 @@ async def test_a_webhook_hears_each_change_once_and_in_order_however_long_it_was
     hook.status = 503
     course.wrong("b")
     course.wrong("a")
-    with pytest.raises(NotDelivered):
+    with pytest.raises(AlertDeliveryError):
         await course.deliver(receiver)
     hook.status = 200
     await course.deliver(receiver)
@@ -172,7 +180,9 @@ async def test_an_alertmanager_is_sent_firing_and_resolved_alerts_again(
     hook: Webhook, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     course = Course()
-    brings = Courier(web(f"http://{hook.place}/am/api/v2/alerts"), course.book, lambda: None, lambda _: None)
+    brings = AlertSender(
+        web(f"http://{hook.place}/am/api/v2/alerts"), course.book, lambda: None, lambda _: None
+    )
     course.wrong("a", "b")
     await brings.deliver()
     await brings.deliver()
@@ -218,7 +228,7 @@ class PagesOnly(Receiver):
     def send(self, alerts: Sequence[Alert]) -> None:
         (alert,) = alerts
         if alert.ends_at is not None and self.refuses_resolved:
-            raise AlertRefused("it exited with status 1")
+            raise AlertRejectedError("it exited with status 1")
         self.taken.append(("firing" if alert.ends_at is None else "resolved", alert.key))
 
 
@@ -226,7 +236,7 @@ async def test_a_new_outage_supersedes_a_refused_resolution() -> None:
     course, receiver = Course(), PagesOnly()
     for keys in (["a"], [], ["a"]):
         course.wrong(*keys)
-        with suppress(AlertRefused):
+        with suppress(AlertRejectedError):
             await course.deliver(receiver)
     receiver.refuses_resolved = False
     await course.deliver(receiver)
@@ -237,13 +247,13 @@ async def test_many_refused_resolutions_do_not_delay_a_firing_alert() -> None:
     course, receiver = Course(), PagesOnly()
     for keys in ("abcdefgh", "", "hz"):
         course.wrong(*keys)
-        with suppress(AlertRefused):
+        with suppress(AlertRejectedError):
             await course.deliver(receiver)
     assert receiver.taken[8:] == [("firing", "h"), ("firing", "z")]
 
 
 class Picky(Receiver):
-    def __init__(self, error: type[NotDelivered] = AlertRefused) -> None:
+    def __init__(self, error: type[AlertDeliveryError] = AlertRejectedError) -> None:
         super().__init__("picky", "picky")
         self._error = error
         self.taken: list[str] = []
@@ -261,17 +271,19 @@ async def test_an_alert_that_is_refused_holds_up_no_other() -> None:
     course, receiver = Course(), Picky()
     receiver.may_end.set()
     course.wrong("bad", "good")
-    with pytest.raises(AlertRefused):
+    with pytest.raises(AlertRejectedError):
         await course.deliver(receiver)
     assert receiver.taken == ["good"]
 
 
-@pytest.mark.parametrize("error", [AlertRefused, NotDelivered], ids=["4xx", "5xx or no answer"])
-async def test_more_refused_alerts_than_fit_in_a_round_hold_up_no_other(error: type[NotDelivered]) -> None:
+@pytest.mark.parametrize("error", [AlertRejectedError, AlertDeliveryError], ids=["4xx", "5xx or no answer"])
+async def test_more_refused_alerts_than_fit_in_a_round_hold_up_no_other(
+    error: type[AlertDeliveryError],
+) -> None:
     course, receiver = Course(), Picky(error)
     receiver.may_end.set()
-    course.wrong(*(f"bad-{number}" for number in range(courier.MOST_REFUSED + 1)), "good")
-    brings = Courier(receiver, course.book, lambda: None, lambda _: None)
+    course.wrong(*(f"bad-{number}" for number in range(courier.MAX_REJECTIONS_PER_ROUND + 1)), "good")
+    brings = AlertSender(receiver, course.book, lambda: None, lambda _: None)
     for _ in range(2):
         with pytest.raises(error):
             await brings.deliver()
@@ -281,7 +293,7 @@ async def test_more_refused_alerts_than_fit_in_a_round_hold_up_no_other(error: t
 async def test_what_is_on_its_way_when_the_watcher_ends_is_not_told_again(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(courier, "LAST_S", PROCESS_PATIENCE_S)
+    monkeypatch.setattr(courier, "SHUTDOWN_WAIT_S", PROCESS_PATIENCE_S)
     course, receiver = Course(), Picky()
     course.wrong("a")
     sending = asyncio.create_task(course.deliver(receiver))

@@ -8,13 +8,17 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication.certificate_times import Lifetime, lifetime_of, lifetime_of_identity
+from ktui.adapters.authentication.certificate_times import (
+    CertificateValidity,
+    client_certificate_validity,
+    parse_validity,
+)
 from ktui.adapters.authentication.security import Security, SecurityProtocol, TlsSettings
 from ktui.adapters.client.connections import reasons
 from ktui.adapters.common.errors import ConnectStep
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.live.advice import advice
-from ktui.adapters.live.checkup import OwnCertificate
+from ktui.adapters.live.advice import connection_advice
+from ktui.adapters.live.checkup import ClientCertificateCheck
 
 CERTIFICATES = sorted((Path(__file__).parents[2] / "support" / "certificates").glob("*.pem"))
 CLIENT = CERTIFICATES[0].with_name("client.pem")
@@ -33,10 +37,10 @@ def test_it_is_what_openssl_reads(path: Path, tmp_path: Path) -> None:
     alone = tmp_path / "alone.pem"
     alone.write_text(first_certificate(path))
     read = ssl._ssl._test_decode_cert(str(alone))  # type: ignore[attr-defined]
-    expected = Lifetime(*map(ssl.cert_time_to_seconds, (read["notBefore"], read["notAfter"])))
-    assert lifetime_of(ssl.PEM_cert_to_DER_cert(alone.read_text())) == expected
+    expected = CertificateValidity(*map(ssl.cert_time_to_seconds, (read["notBefore"], read["notAfter"])))
+    assert parse_validity(ssl.PEM_cert_to_DER_cert(alone.read_text())) == expected
     settings = TlsSettings(identity=Secret(path.read_text()))
-    assert lifetime_of_identity(settings) == expected
+    assert client_certificate_validity(settings) == expected
 
 
 def test_bytes_that_are_no_certificate_are_not_read() -> None:
@@ -48,10 +52,10 @@ def test_bytes_that_are_no_certificate_are_not_read() -> None:
         for _ in range(dice.randrange(4)):
             if data:
                 data[dice.randrange(len(data))] = dice.randrange(256)
-        lifetime_of(bytes(data))
-    assert lifetime_of(b"") is None
-    assert lifetime_of_identity(TlsSettings()) is None
-    assert lifetime_of_identity(TlsSettings(identity=Secret(f"{BEGIN}\n?\n{END}"))) is None
+        parse_validity(bytes(data))
+    assert parse_validity(b"") is None
+    assert client_certificate_validity(TlsSettings()) is None
+    assert client_certificate_validity(TlsSettings(identity=Secret(f"{BEGIN}\n?\n{END}"))) is None
 
 
 @pytest.mark.parametrize(
@@ -67,7 +71,7 @@ def test_bytes_that_are_no_certificate_are_not_read() -> None:
     ],
 )
 def test_near_is_within_thirty_days_and_the_last_quarter(days: float, left: float, is_near: bool) -> None:
-    life = Lifetime(NOW - (days - left) * DAY, NOW + left * DAY)
+    life = CertificateValidity(NOW - (days - left) * DAY, NOW + left * DAY)
     assert life.is_nearly_over(NOW) is is_near
     assert life.is_over(NOW) is (left < 0)
 
@@ -78,7 +82,7 @@ def test_near_is_within_thirty_days_and_the_last_quarter(days: float, left: floa
 def test_urgent_is_within_seven_days_or_later_where_a_life_is_short(
     days: float, left: float, is_urgent: bool
 ) -> None:
-    life = Lifetime(NOW - (days - left) * DAY, NOW + left * DAY)
+    life = CertificateValidity(NOW - (days - left) * DAY, NOW + left * DAY)
     assert life.is_almost_over(NOW) is is_urgent
 
 
@@ -93,7 +97,11 @@ def test_urgent_is_within_seven_days_or_later_where_a_life_is_short(
     ],
 )
 def test_it_is_told_in_words(left: float | None, words: str) -> None:
-    life = Lifetime(NOW + DAY, NOW + 9 * DAY) if left is None else Lifetime(0.0, NOW + left)
+    life = (
+        CertificateValidity(NOW + DAY, NOW + 9 * DAY)
+        if left is None
+        else CertificateValidity(0.0, NOW + left)
+    )
     assert life.describe(NOW).startswith(words)
 
 
@@ -103,9 +111,9 @@ def test_a_client_certificate_that_is_not_valid_yet_is_told_as_that(monkeypatch:
     monkeypatch.setattr(reasons.time, "time", lambda: 0.0)
     refused = ssl.SSLError()
     refused.reason = "SSLV3_ALERT_CERTIFICATE_UNKNOWN"
-    step, reason = reasons.reason_of(refused, ConnectStep.TLS, security)
+    step, reason = reasons.describe_connect_error(refused, ConnectStep.TLS, security)
     assert reason.startswith("the server rejected the client certificate, which is not valid before 20")
-    assert advice(step, reason).startswith("check this machine's clock, or use a certificate")
-    life = lifetime_of_identity(security.tls)
+    assert connection_advice(step, reason).startswith("check this machine's clock, or use a certificate")
+    life = client_certificate_validity(security.tls)
     assert life is not None
-    assert not OwnCertificate(life).is_ok
+    assert not ClientCertificateCheck(life).is_ok

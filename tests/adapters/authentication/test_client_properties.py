@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.authentication import client_login
-from ktui.adapters.authentication.client_properties import read_security, security_of
+from ktui.adapters.authentication.client_properties import parse_security, read_security
 from ktui.adapters.authentication.security import (
     PLAINTEXT,
     KerberosLogin,
@@ -33,7 +33,7 @@ TOKENS = "sasl.oauthbearer.token.endpoint.url=https://login/token"
 
 
 def read(*lines: str) -> Security:
-    return security_of("\n".join(lines), "client.properties")
+    return parse_security("\n".join(lines), "client.properties")
 
 
 def complaint(*lines: str) -> str:

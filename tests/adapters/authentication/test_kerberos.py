@@ -7,8 +7,8 @@ from collections.abc import Generator
 import pytest
 
 from ktui.adapters.authentication import kerberos
-from ktui.adapters.authentication.kerberos import KerberosSteps
-from ktui.adapters.authentication.oauth import NoToken, TokenRefused
+from ktui.adapters.authentication.kerberos import KerberosAuthenticator
+from ktui.adapters.authentication.oauth import TokenError, TokenRejectedError
 from ktui.adapters.authentication.security import KerberosLogin
 
 
@@ -28,6 +28,6 @@ async def test_what_counts_as_a_refusal(
         yield b"", True
 
     monkeypatch.setattr(kerberos, "_gssapi_exchange", talk)
-    with pytest.raises(NoToken, match=f"cannot get a Kerberos ticket: {says}") as caught:
-        await KerberosSteps(KerberosLogin("kafka", keytab), "b1").step(None)
-    assert isinstance(caught.value, TokenRefused) is is_refusal
+    with pytest.raises(TokenError, match=f"cannot get a Kerberos ticket: {says}") as caught:
+        await KerberosAuthenticator(KerberosLogin("kafka", keytab), "b1").step(None)
+    assert isinstance(caught.value, TokenRejectedError) is is_refusal

@@ -14,10 +14,10 @@ from typing import Final
 import pytest
 
 from ktui.adapters.authentication import client_login, msk_iam
-from ktui.adapters.authentication.client_properties import security_of
+from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.authentication.security import AwsLogin
 from ktui.adapters.client.connections.connection import ConnectionOpener
-from ktui.adapters.common.errors import ConfigError, ConnectFailed
+from ktui.adapters.common.errors import ConfigError, ConnectError
 from tests.adapters.client.connections.stub import Stub, running
 from tests.adapters.client.connections.test_connection_sasl import AUTHENTICATE, HANDSHAKE, offers, verdict
 
@@ -69,7 +69,7 @@ async def token_sent(properties: str) -> str:
     node = stub()
     async with running(node):
         (
-            await ConnectionOpener(security_of(properties, "client.properties")).open(
+            await ConnectionOpener(parse_security(properties, "client.properties")).open(
                 node.address, timeout_s=30
             )
         ).abort()
@@ -113,8 +113,8 @@ async def test_a_broker_gets_what_aws_would_accept(properties: str) -> None:
 async def test_without_credentials_it_says_so() -> None:
     node = stub()
     async with running(node):
-        with pytest.raises(ConnectFailed, match="no credentials found"):
-            await ConnectionOpener(security_of(AS_JAVA, "x")).open(node.address, timeout_s=30)
+        with pytest.raises(ConnectError, match="no credentials found"):
+            await ConnectionOpener(parse_security(AS_JAVA, "x")).open(node.address, timeout_s=30)
 
 
 @pytest.mark.parametrize(
@@ -126,18 +126,18 @@ async def test_without_credentials_it_says_so() -> None:
     ],
 )
 def test_the_region_is_that_of_the_broker(host: str, region: str) -> None:
-    assert msk_iam.region_of(host) == region
+    assert msk_iam.aws_region(host) == region
 
 
 def test_options_of_the_login_module() -> None:
     options = 'awsProfileName="dev" awsRoleArn="arn:aws:iam::1:role/r" awsRoleSessionName="me"'
-    told = security_of(AS_JAVA.replace("required;", f"required {options};"), "x")
+    told = parse_security(AS_JAVA.replace("required;", f"required {options};"), "x")
     assert told.login == AwsLogin("dev", "arn:aws:iam::1:role/r", "me")
     with pytest.raises(ConfigError, match="not supported"):
-        security_of(AS_JAVA.replace("required;", 'required awsRoleExternalId="7";'), "x")
+        parse_security(AS_JAVA.replace("required;", 'required awsRoleExternalId="7";'), "x")
 
 
 def test_without_the_extra_it_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client_login, "find_spec", lambda _: None)
     with pytest.raises(ConfigError, match=r"install 'kafka-ktui\[msk-iam\]'"):
-        security_of(AS_JAVA, "x")
+        parse_security(AS_JAVA, "x")

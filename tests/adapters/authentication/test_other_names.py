@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication.client_properties import security_of
+from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.authentication.security import PLAINTEXT, Mechanism, PasswordLogin
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
@@ -16,11 +16,11 @@ CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
 
 def test_a_login_as_confluent_cloud_gives_it() -> None:
     text = 'security.protocol=SASL_SSL\nsasl.mechanisms=PLAIN\nsasl.username=KEY\nsasl.password=se"cret \n'
-    assert security_of(text, "x").login == PasswordLogin(Mechanism.PLAIN, "KEY", Secret('se"cret'))
+    assert parse_security(text, "x").login == PasswordLogin(Mechanism.PLAIN, "KEY", Secret('se"cret'))
 
 
 def test_certificates_as_aiven_gives_them() -> None:
-    tls = security_of(
+    tls = parse_security(
         f"""security.protocol=ssl
 ssl.ca.location={CERTIFICATES / "authority.pem"}
 ssl.certificate.location={CERTIFICATES / "client.pem"}
@@ -46,18 +46,18 @@ ssl.endpoint.identification.algorithm=none
 )
 def test_encryption_under_another_name_is_not_passed_over(text: str, key: str) -> None:
     with pytest.raises(ConfigError) as caught:
-        security_of(text, "client.properties")
+        parse_security(text, "client.properties")
     assert f"line {text.count(chr(10)) + 1}: {key}: property names must have no prefix" in str(caught.value)
 
 
 def test_a_worker_has_settings_for_its_clients_too() -> None:
-    assert security_of("producer.security.protocol=SASL_SSL\nsecurity.protocol=SSL", "x").protocol == "SSL"
+    assert parse_security("producer.security.protocol=SASL_SSL\nsecurity.protocol=SSL", "x").protocol == "SSL"
 
 
 def test_a_login_in_quotes() -> None:
     text = "security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config='PlainLoginModule required;'"
     with pytest.raises(ConfigError, match=r"line 3: sasl\.jaas\.config: remove the quotes around the value"):
-        security_of(text, "x")
+        parse_security(text, "x")
 
 
 @pytest.mark.parametrize(
@@ -69,4 +69,4 @@ def test_a_login_in_quotes() -> None:
     ],
 )
 def test_files_of_brokers_and_workers_without_encryption_are_taken(text: str) -> None:
-    assert security_of(text, "server.properties") == PLAINTEXT
+    assert parse_security(text, "server.properties") == PLAINTEXT

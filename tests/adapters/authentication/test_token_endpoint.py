@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication.client_properties import security_of
-from ktui.adapters.authentication.token_source import tokens_of
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.authentication.token_source import create_token_source
 from ktui.adapters.common.errors import ConfigError
 from tests.adapters.client.connections.test_connection_sasl import TokenEndpoint, another_endpoint
 
@@ -22,7 +22,7 @@ AUTHORITY = CERTIFICATES / "authority.pem"
 
 async def token(endpoint: type[TokenEndpoint], *lines: str) -> str:
     text = "\n".join((START, f"{KEYS}.token.endpoint.url={endpoint.url}", *lines))
-    source = tokens_of(security_of(text, "client.properties"))
+    source = create_token_source(parse_security(text, "client.properties"))
     assert source is not None
     return (await source.token("b1")).reveal()
 
@@ -101,4 +101,4 @@ async def test_an_endpoint_that_calls_it_id_token(monkeypatch: pytest.MonkeyPatc
 )
 def test_what_is_not_supported_is_named(lines: str, reason: str) -> None:
     with pytest.raises(ConfigError, match=reason):
-        security_of(START + lines, "client.properties")
+        parse_security(START + lines, "client.properties")

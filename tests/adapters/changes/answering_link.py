@@ -7,7 +7,7 @@ from typing import Any
 
 from ktui.adapters.client.connections.codec import ApiKey, _known_versions
 from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.common.errors import ConnectionBroke
+from ktui.adapters.common.errors import ConnectionLostError
 from tests.adapters.client.connections.scripted_link import Sent, response
 
 QUESTIONS = frozenset({
@@ -52,5 +52,5 @@ class AnsweringLink:
         self.sent.append((ApiKey(api_key), read))
         answer = response(api_key, version, self.answers[ApiKey(api_key)](read))
         if ApiKey(api_key) in self.breaks:
-            raise ConnectionBroke("one:9092 closed the connection")
+            raise ConnectionLostError("one:9092 closed the connection")
         return answer

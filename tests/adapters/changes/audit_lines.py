@@ -5,16 +5,16 @@ from __future__ import annotations
 import json
 from collections.abc import Callable
 
-from ktui.adapters.changes.operator import Operator, Paths
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 
-Make = Callable[..., Operator]
+Make = Callable[..., ChangeExecutor]
 
 
-def audit_lines(paths: Paths) -> list[dict[str, object]]:
+def audit_lines(paths: ChangePaths) -> list[dict[str, object]]:
     if not paths.audit.exists():
         return []
     return [json.loads(line) for line in paths.audit.read_text().splitlines()]
 
 
-def phases(paths: Paths) -> list[tuple[object, object]]:
+def phases(paths: ChangePaths) -> list[tuple[object, object]]:
     return [(line["phase"], line.get("outcome")) for line in audit_lines(paths)]

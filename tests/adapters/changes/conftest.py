@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from tests.adapters.changes.fake_admin import FakeAdmin
 
@@ -19,13 +19,15 @@ def admin() -> FakeAdmin:
 
 
 @pytest.fixture
-def paths(tmp_path: Path) -> Paths:
-    return Paths(tmp_path / "state" / "audit.jsonl", tmp_path / "state" / "deleted-topics")
+def paths(tmp_path: Path) -> ChangePaths:
+    return ChangePaths(tmp_path / "state" / "audit.jsonl", tmp_path / "state" / "deleted-topics")
 
 
 @pytest.fixture
-def operator_of(admin: FakeAdmin, paths: Paths) -> Callable[..., Operator]:
-    def make(target: ConnectionConfig | None = None) -> Operator:
-        return Operator(admin, target or ConnectionConfig(), paths=paths, patience=Patience(0.3, 0.005))
+def operator_of(admin: FakeAdmin, paths: ChangePaths) -> Callable[..., ChangeExecutor]:
+    def make(target: ConnectionConfig | None = None) -> ChangeExecutor:
+        return ChangeExecutor(
+            admin, target or ConnectionConfig(), paths=paths, patience=WaitPolicy(0.3, 0.005)
+        )
 
     return make

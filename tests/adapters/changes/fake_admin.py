@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
-from ktui.adapters.changes.admin import Defaults, Identity
+from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.client import KafkaClient
@@ -22,7 +22,7 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectStep, RequestError
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, RequestError
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.answering_link import AnsweringLink
 
@@ -81,7 +81,7 @@ class FakeAdmin:
     topics: dict[str, TopicDescription] = field(default_factory=dict)
     marked: dict[str, bool | None] = field(default_factory=dict)
     configs: dict[str, Mapping[str, str] | None] = field(default_factory=dict)
-    broker_defaults: Defaults = field(default_factory=lambda: Defaults(1, 3, 2, True, True))
+    broker_defaults: TopicDefaults = field(default_factory=lambda: TopicDefaults(1, 3, 2, True, True))
     size: int | None = 4096
     answer: ChangeResult = field(default_factory=ChangeResult)
     error: AdapterError | None = None
@@ -103,8 +103,8 @@ class FakeAdmin:
     def client(self) -> KafkaClient:
         return _FakeClient(self)
 
-    async def identity(self) -> Identity:
-        return Identity(self.cluster_id, self.mode, self.brokers, "broker 1 (one:9092)")
+    async def identity(self) -> ClusterInfo:
+        return ClusterInfo(self.cluster_id, self.mode, self.brokers, "broker 1 (one:9092)")
 
     async def authorized_operations(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
         return self.granted.get((kind, name))
@@ -123,7 +123,7 @@ class FakeAdmin:
     async def overrides(self, name: str) -> Mapping[str, str] | None:
         return self.configs.get(name)
 
-    async def defaults(self) -> Defaults:
+    async def defaults(self) -> TopicDefaults:
         return self.broker_defaults
 
     async def bytes_on_disk(self, topic: TopicDescription) -> int | None:
@@ -205,7 +205,7 @@ class _FakePool:
 
     def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link:
         if node in self.admin.dead:
-            raise ConnectFailed(f"broker {node}", ConnectStep.CONNECT, "connection refused")
+            raise ConnectError(f"broker {node}", ConnectStep.CONNECT, "connection refused")
         return self.admin.link
 
     def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link:

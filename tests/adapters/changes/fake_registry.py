@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ktui.adapters.schemas.subjects import (
-    Beside,
     SchemaReference,
     SchemaVerdict,
+    SchemaVersion,
     SubjectRegistry,
     SubjectVersion,
-    Version,
+    VersionExtras,
 )
 from tests.adapters.changes.fake_admin import FakeAdmin
 
@@ -36,9 +36,9 @@ class FakeRegistry(SubjectRegistry):
             return ()
         return tuple(range(1, len(self._texts) + 1))
 
-    def version(self, name: str, number: int | None = None) -> Version:
+    def version(self, name: str, number: int | None = None) -> SchemaVersion:
         found = number or len(self._texts)
-        return Version(name, found, found, "AVRO", self._texts[found - 1])
+        return SchemaVersion(name, found, found, "AVRO", self._texts[found - 1])
 
     def referenced_by(self, version: SubjectVersion) -> tuple[SubjectVersion, ...]:
         del version
@@ -61,7 +61,7 @@ class FakeRegistry(SubjectRegistry):
         uses: Sequence[SchemaReference] = (),
         number: int | None = None,
         *,
-        beside: Beside | None = None,
+        beside: VersionExtras | None = None,
     ) -> SchemaVerdict:
         del name, text, kind, uses, number, beside
         return SchemaVerdict(is_compatible=True)
@@ -73,7 +73,7 @@ class FakeRegistry(SubjectRegistry):
         kind: str,
         uses: Sequence[SchemaReference] = (),
         *,
-        beside: Beside | None = None,
+        beside: VersionExtras | None = None,
     ) -> int | None:
         del name, kind, uses, beside
         return self._texts.index(text) + 1 if text in self._texts else None

@@ -7,16 +7,16 @@ import json
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import WebAddress
-from ktui.adapters.connectors.configuration import Configuration, Setting, Values
-from ktui.adapters.connectors.model import Connector, Task
-from ktui.adapters.connectors.offsets import SourceOffset, offsets_in, parse_offsets
-from ktui.adapters.connectors.worker import Worker, configured
+from ktui.adapters.connectors.configuration import ConfigSecrets, ConnectorConfig, SettingValidation
+from ktui.adapters.connectors.model import Connector, ConnectorTask
+from ktui.adapters.connectors.offsets import SourceOffset, offsets_from_json, parse_offsets
+from ktui.adapters.connectors.worker import ConnectWorker, config_request_body
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 _AFTER = {"/pause": "PAUSED", "/stop": "STOPPED", "/offsets": "STOPPED"}
 
 
-class FakeWorker(Worker):
+class FakeWorker(ConnectWorker):
     def __init__(self) -> None:
         super().__init__(WebAddress("http://connect:8083"), timeout_s=1)
         self.stands_at(FakeAdmin(), None)
@@ -38,23 +38,23 @@ class FakeWorker(Worker):
     async def connector(self, name: str) -> Connector:
         if self._state is None:
             raise RequestError(404, "NOT_FOUND", f"There is no connector {name}.")
-        tasks = () if self._state == "STOPPED" else (Task(0, self._state, "w"),)
+        tasks = () if self._state == "STOPPED" else (ConnectorTask(0, self._state, "w"),)
         return Connector(name, "sink", self._state, "w", tasks)
 
-    async def configuration(self, name: str) -> Configuration:
-        return Configuration({key: Secret(value) for key, value in self._values.items()})
+    async def configuration(self, name: str) -> ConnectorConfig:
+        return ConnectorConfig({key: Secret(value) for key, value in self._values.items()})
 
-    async def declared_passwords(self, values: Values) -> Configuration:
-        return Configuration()
+    async def declared_passwords(self, values: ConfigSecrets) -> ConnectorConfig:
+        return ConnectorConfig()
 
-    async def validate(self, name: str, values: Values) -> tuple[Setting, ...]:
+    async def validate(self, name: str, values: ConfigSecrets) -> tuple[SettingValidation, ...]:
         return ()
 
     async def offsets(self, name: str) -> tuple[SourceOffset, ...]:
         return tuple(self._offsets.values())
 
-    async def create(self, name: str, values: Values, initial_state: str | None = None) -> None:
-        await self.send("POST", name, "/config", configured(values))
+    async def create(self, name: str, values: ConfigSecrets, initial_state: str | None = None) -> None:
+        await self.send("POST", name, "/config", config_request_body(values))
 
     async def send(self, method: str, name: str, action: str = "", sent: Secret | None = None) -> None:
         self._admin.sent.append((method, name, action))
@@ -64,7 +64,7 @@ class FakeWorker(Worker):
         if action == "/config":
             self._values = told
         elif action == "/offsets":
-            self._offsets |= {each.partition_text: each for each in offsets_in(told)} if told else {}
+            self._offsets |= {each.partition_text: each for each in offsets_from_json(told)} if told else {}
             self._offsets = {} if not told else self._offsets
         is_gone = method == "DELETE" and not action
         self._state = None if is_gone else _AFTER.get(action, "RUNNING")

@@ -14,11 +14,11 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from ktui.adapters.changes.audit import Audit
-from ktui.adapters.changes.guard import Guard
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.registry import BY_NAME
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.audit import AuditLog
+from ktui.adapters.changes.guard import ChangeGuard
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -29,11 +29,11 @@ def die(*_: Any, **__: Any) -> Any:
 
 
 def before_the_gate(admin: FakeAdmin) -> None:
-    Guard.refusals = die  # type: ignore[method-assign]
+    ChangeGuard.refusals = die  # type: ignore[method-assign]
 
 
 def before_the_intent(admin: FakeAdmin) -> None:
-    Audit.write_intent = die  # type: ignore[method-assign]
+    AuditLog.write_intent = die  # type: ignore[method-assign]
 
 
 def while_the_intent_is_flushed(admin: FakeAdmin) -> None:
@@ -49,7 +49,7 @@ def while_the_intent_is_flushed(admin: FakeAdmin) -> None:
 
 
 def before_it_is_sent(admin: FakeAdmin) -> None:
-    for operation in BY_NAME.values():
+    for operation in OPERATIONS_BY_NAME.values():
         type(operation).apply = die  # type: ignore[method-assign]
 
 
@@ -58,7 +58,7 @@ def while_it_is_sent(admin: FakeAdmin) -> None:
 
 
 def before_the_result(admin: FakeAdmin) -> None:
-    Audit.write_result = die  # type: ignore[method-assign]
+    AuditLog.write_result = die  # type: ignore[method-assign]
 
 
 STEPS: dict[str, Callable[[FakeAdmin], None]] = {
@@ -77,8 +77,8 @@ STEPS: dict[str, Callable[[FakeAdmin], None]] = {
 async def change(name: str, folder: Path, step: str) -> None:
     admin, example = FakeAdmin(), EXAMPLES[name]
     example.prepare(admin)
-    paths = Paths(folder / "audit.jsonl", folder / "deleted")
-    operator = Operator(admin, ConnectionConfig(), paths=paths, patience=Patience(0.02, 0.005))
+    paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
+    operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.02, 0.005))
     plan = await operator.plan(example.change)
     STEPS[step](admin)
     await operator.apply(plan, typed=plan.confirmation.expected)

@@ -8,7 +8,7 @@ from datetime import timedelta
 from typing import Any
 
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.requests.config_values import ResourceType
+from ktui.adapters.client.requests.config_values import ConfigResourceType
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 Values = dict[str, str]
@@ -84,7 +84,7 @@ class LittleCluster:
         return {"results": [self._described(one) for one in request.resources]}
 
     def _described(self, asked: Any) -> Mapping[str, Any]:
-        is_topic = asked.resource_type == ResourceType.TOPIC
+        is_topic = asked.resource_type == ConfigResourceType.TOPIC
         own = (self.topics if is_topic else self.brokers).get(asked.resource_name, {})
         entries = {name: (value, 1 if is_topic else 2) for name, value in own.items()}
         if not is_topic and not asked.resource_name:
@@ -119,7 +119,7 @@ class LittleCluster:
             for one in request.resources
         ]
         for one, own in zip(request.resources, faults, strict=True):
-            kinds = self.topics if one.resource_type == ResourceType.TOPIC else self.brokers
+            kinds = self.topics if one.resource_type == ConfigResourceType.TOPIC else self.brokers
             values = kinds.setdefault(one.resource_name, {})
             is_done = not own["error_code"] and not request.validate_only and self.has_effect
             for config in one.configs if is_done else ():

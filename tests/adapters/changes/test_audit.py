@@ -8,12 +8,14 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.audit import Audit, Intent
-from ktui.adapters.changes.change import Subject
+from ktui.adapters.changes.audit import AuditIntent, AuditLog
+from ktui.adapters.changes.change import ChangeSubject
 from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.common.errors import GuardRefused
+from ktui.adapters.common.errors import GuardError
 
-INTENT = Intent("create-topic", Subject.topics("orders"), {"partitions": 3}, "cluster-a", "prod", "User:ops")
+INTENT = AuditIntent(
+    "create-topic", ChangeSubject.topics("orders"), {"partitions": 3}, "cluster-a", "prod", "User:ops"
+)
 
 
 def lines(path: Path) -> list[dict[str, object]]:
@@ -23,7 +25,7 @@ def lines(path: Path) -> list[dict[str, object]]:
 def test_intent_and_result_with_who_and_where(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("SUDO_USER", "ada")
     monkeypatch.setenv("SSH_CLIENT", "10.0.0.9 5555 22")
-    audit = Audit(tmp_path / "a" / "audit.jsonl", now=lambda: datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC))
+    audit = AuditLog(tmp_path / "a" / "audit.jsonl", now=lambda: datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC))
     audit.write_intent(INTENT)
     assert audit.write_result(INTENT, "done", "Created orders.") is None
     first, second = lines(audit.path)
@@ -42,7 +44,7 @@ def test_intent_and_result_with_who_and_where(tmp_path: Path, monkeypatch: pytes
 
 def test_only_the_user_may_read_it(tmp_path: Path) -> None:
     path = tmp_path / "state" / "audit.jsonl"
-    Audit(path).write_intent(INTENT)
+    AuditLog(path).write_intent(INTENT)
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
     assert stat.S_IMODE(path.parent.stat().st_mode) == 0o700
 
@@ -50,29 +52,29 @@ def test_only_the_user_may_read_it(tmp_path: Path) -> None:
 def test_it_only_grows(tmp_path: Path) -> None:
     path = tmp_path / "audit.jsonl"
     path.write_text('{"kept":1}\n')
-    Audit(path).write_intent(INTENT)
+    AuditLog(path).write_intent(INTENT)
     assert [line.get("kept") for line in lines(path)] == [1, None]
 
 
 def test_a_line_cut_off_by_a_killed_writer_does_not_swallow_the_next(tmp_path: Path) -> None:
     path = tmp_path / "audit.jsonl"
     path.write_text('{"phase":"int')
-    Audit(path).write_intent(INTENT)
+    AuditLog(path).write_intent(INTENT)
     assert json.loads(path.read_text().splitlines()[1])["subject"]["names"] == ["orders"]
 
 
 def test_text_that_is_not_unicode_and_line_breaks_stay_inside_one_line(tmp_path: Path) -> None:
     path = tmp_path / "audit.jsonl"
-    Audit(path).write_intent(
-        Intent("create-topic", Subject.topics("x"), {"configs": {"a": "1\n2\udc80"}}, None)
+    AuditLog(path).write_intent(
+        AuditIntent("create-topic", ChangeSubject.topics("x"), {"configs": {"a": "1\n2\udc80"}}, None)
     )
     assert lines(path)[0]["parameters"] == {"configs": {"a": "1\n2\udc80"}}
 
 
 def test_unwritable_means_refused(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
-    audit = Audit(tmp_path / "file" / "audit.jsonl")
-    with pytest.raises(GuardRefused, match="Nothing was changed") as caught:
+    audit = AuditLog(tmp_path / "file" / "audit.jsonl")
+    with pytest.raises(GuardError, match="Nothing was changed") as caught:
         audit.write_intent(INTENT)
     assert caught.value.guard is GuardName.AUDIT
     assert "could not be written" in (audit.write_result(INTENT, "done", "") or "")
@@ -80,5 +82,5 @@ def test_unwritable_means_refused(tmp_path: Path) -> None:
 
 def test_a_full_disk_means_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "write", lambda handle, data: len(data) - 1)
-    with pytest.raises(GuardRefused, match="the disk may be full"):
-        Audit(tmp_path / "audit.jsonl").write_intent(INTENT)
+    with pytest.raises(GuardError, match="the disk may be full"):
+        AuditLog(tmp_path / "audit.jsonl").write_intent(INTENT)

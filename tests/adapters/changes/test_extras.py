@@ -7,7 +7,7 @@ from collections.abc import Awaitable
 
 import pytest
 
-from ktui.adapters.changes.extras import UNKNOWN, best_effort, or_none
+from ktui.adapters.changes.extras import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.common.errors import NoResponseError
 
 
@@ -33,5 +33,5 @@ async def test_no_answer_is_not_the_answer_none(question: Awaitable[None], told:
 def test_nobody_asks_it_for_yes_or_no() -> None:
     with pytest.raises(TypeError, match="UNKNOWN has no truth value"):
         bool(UNKNOWN)
-    assert or_none(UNKNOWN) is None
-    assert or_none(0) == 0
+    assert unknown_to_none(UNKNOWN) is None
+    assert unknown_to_none(0) == 0

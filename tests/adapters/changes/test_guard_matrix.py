@@ -10,15 +10,15 @@ import pytest
 
 from ktui.adapters.changes.change import Change, ConfirmKind, SubjectKind
 from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.changes.lock import Lock
+from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.changes.operation import Operation
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.plan import Plan
-from ktui.adapters.changes.registry import BY_NAME, OPERATIONS, operation_of
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.registry import OPERATIONS, OPERATIONS_BY_NAME, operation_for
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import AuthorizationError, GuardRefused
+from ktui.adapters.common.errors import AuthorizationError, GuardError
 from ktui.tui.actions.commands import COMMANDS
 from tests.adapters.changes.audit_lines import phases
 from tests.adapters.changes.examples import EXAMPLES, Example
@@ -50,25 +50,29 @@ class Gate:
         self.operation = operation
         self.admin = FakeAdmin()
         self.example.prepare(self.admin)
-        self.paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+        self.paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
 
-    def operator(self, target: ConnectionConfig | None = None, lock: Lock | None = None) -> Operator:
-        patience = Patience(0.02, 0.005)
-        return Operator(
+    def operator(
+        self, target: ConnectionConfig | None = None, lock: WriteLock | None = None
+    ) -> ChangeExecutor:
+        patience = WaitPolicy(0.02, 0.005)
+        return ChangeExecutor(
             self.admin, target or ConnectionConfig(), lock=lock, paths=self.paths, patience=patience
         )
 
-    async def plan(self, operator: Operator | None = None, change: Change | None = None) -> Plan:
+    async def plan(self, operator: ChangeExecutor | None = None, change: Change | None = None) -> ChangePlan:
         plan = await (operator or self.operator()).plan(change or self.example.change)
         assert self.admin.link.changes == []
         return plan
 
-    async def refused(self, operator: Operator, plan: Plan, guard: GuardName, **typed: str | None) -> None:
+    async def refused(
+        self, operator: ChangeExecutor, plan: ChangePlan, guard: GuardName, **typed: str | None
+    ) -> None:
         given = typed.get("typed", plan.confirmation.expected)
-        kind = AuthorizationError if guard is GuardName.PERMISSION else GuardRefused
+        kind = AuthorizationError if guard is GuardName.PERMISSION else GuardError
         with pytest.raises(kind) as caught:
             await operator.apply(plan, typed=given)
-        if isinstance(caught.value, GuardRefused):
+        if isinstance(caught.value, GuardError):
             assert caught.value.guard is guard
         assert self.admin.sent == []
         assert self.admin.link.changes == []
@@ -82,14 +86,14 @@ def gate(tmp_path: Path, operation: Operation[Any]) -> Gate:
 
 
 def test_every_kind_of_change_has_an_example_and_every_example_its_kind() -> None:
-    assert set(EXAMPLES) == set(BY_NAME)
-    assert len(BY_NAME) == len(OPERATIONS)
+    assert set(EXAMPLES) == set(OPERATIONS_BY_NAME)
+    assert len(OPERATIONS_BY_NAME) == len(OPERATIONS)
     for name, example in EXAMPLES.items():
-        assert operation_of(example.change).name == name
+        assert operation_for(example.change).name == name
 
 
 def test_every_command_that_changes_the_cluster_names_its_kind() -> None:
-    assert {command.operation for command in COMMANDS if command.changes_cluster} <= set(BY_NAME)
+    assert {command.operation for command in COMMANDS if command.changes_cluster} <= set(OPERATIONS_BY_NAME)
 
 
 @EVERY
@@ -118,7 +122,7 @@ async def test_read_only(gate: Gate) -> None:
 async def test_a_production_cluster_is_locked_until_it_is_unlocked(gate: Gate) -> None:
     target = ConnectionConfig(environment="production")
     now = [0.0]
-    lock = Lock(is_locked=target.is_locked, monotonic=lambda: now[0])
+    lock = WriteLock(is_locked=target.is_locked, monotonic=lambda: now[0])
     operator = gate.operator(target, lock)
     plan = await gate.plan(operator)
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.LOCKED]
@@ -131,7 +135,7 @@ async def test_a_production_cluster_is_locked_until_it_is_unlocked(gate: Gate) -
 
 @EVERY
 async def test_unlocking_never_goes_past_read_only(gate: Gate) -> None:
-    lock = Lock(is_locked=True)
+    lock = WriteLock(is_locked=True)
     lock.unlock(60)
     operator = gate.operator(ConnectionConfig(environment="production", is_read_only=True), lock)
     await gate.refused(operator, await gate.plan(operator), GuardName.READ_ONLY)

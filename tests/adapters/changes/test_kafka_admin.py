@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters.changes import kafka_admin
-from ktui.adapters.changes.admin import Defaults
+from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.groups import coordinators as groups
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
@@ -22,7 +22,7 @@ from ktui.adapters.client.requests.api_versions import ApiVersions
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui.adapters.client.requests.create_topics import NewTopic
-from ktui.adapters.client.requests.delete_topics import OldTopic
+from ktui.adapters.client.requests.delete_topics import TopicToDelete
 from ktui.adapters.client.requests.describe_cluster import ClusterDescription
 from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.client.requests.metadata.header import MetadataBroker, MetadataHeader
@@ -32,12 +32,12 @@ from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AuthorizationError,
-    ConnectFailed,
+    ConnectError,
     ConnectStep,
     NoResponseError,
     RequestError,
 )
-from ktui.adapters.groups.model import GroupListed, GroupType
+from ktui.adapters.groups.model import GroupListing, GroupType
 
 Where = tuple[int | str, Lane]
 
@@ -92,7 +92,9 @@ def context(monkeypatch: pytest.MonkeyPatch) -> FakeAnswers:
         code = made.next_code()
         return {topics[0].name: ChangeResult(code, None, 1.5, b"i" * 16, 2, 3)}
 
-    async def delete(link: Any, topics: Sequence[OldTopic], *, timeout_s: float) -> dict[str, ChangeResult]:
+    async def delete(
+        link: Any, topics: Sequence[TopicToDelete], *, timeout_s: float
+    ) -> dict[str, ChangeResult]:
         made.sent.append((link, None))
         code = made.next_code()
         return {topics[0].name: ChangeResult(code)}
@@ -201,8 +203,8 @@ async def test_the_controller_is_the_first_witness(
 async def test_rights_on_a_group_are_asked_of_its_coordinator(
     context: FakeAnswers, monkeypatch: pytest.MonkeyPatch, kind: GroupType | None
 ) -> None:
-    async def groups_of(link: Any, broker: int) -> tuple[GroupListed, ...]:
-        return (GroupListed("billing", broker, kind, "consumer", "Empty"),) if broker == 2 else ()
+    async def groups_of(link: Any, broker: int) -> tuple[GroupListing, ...]:
+        return (GroupListing("billing", broker, kind, "consumer", "Empty"),) if broker == 2 else ()
 
     async def operations(link: Any, of: GroupType, name: str) -> frozenset[AclOperation]:
         assert (link, of, name) == ((2, Lane.GROUPS), kind, "billing")
@@ -252,7 +254,7 @@ async def test_defaults_from_the_first_broker_that_answers(
 ) -> None:
     async def configs(link: Any, broker_id: int, *, keys: Collection[str]) -> Mapping[str, ConfigValue]:
         if broker_id == 1:
-            raise ConnectFailed("host1:9092", ConnectStep.CONNECT, "refused")
+            raise ConnectError("host1:9092", ConnectStep.CONNECT, "refused")
         texts = {
             "num.partitions": "6",
             "default.replication.factor": "3",
@@ -261,7 +263,7 @@ async def test_defaults_from_the_first_broker_that_answers(
         return {name: value(name, text) for name, text in texts.items()}
 
     monkeypatch.setattr(kafka_admin, "describe_broker_configs", configs)
-    assert await BrokerAdmin(context.pool).defaults() == Defaults(6, 3, None, False, None)
+    assert await BrokerAdmin(context.pool).defaults() == TopicDefaults(6, 3, None, False, None)
 
 
 async def test_defaults_that_may_not_be_read(context: FakeAnswers, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -269,7 +271,7 @@ async def test_defaults_that_may_not_be_read(context: FakeAnswers, monkeypatch: 
         raise AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED")
 
     monkeypatch.setattr(kafka_admin, "describe_broker_configs", configs)
-    assert await BrokerAdmin(context.pool).defaults() == Defaults()
+    assert await BrokerAdmin(context.pool).defaults() == TopicDefaults()
 
 
 async def test_only_what_is_set_on_the_topic_itself_is_an_override(

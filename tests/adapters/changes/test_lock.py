@@ -2,21 +2,21 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.changes.lock import Lock
+from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.client.connections.config import ConnectionConfig
 
 
 def test_production_starts_locked_unless_writes_are_allowed() -> None:
-    assert Lock.from_config(ConnectionConfig(environment="production")).is_locked
-    assert not Lock.from_config(ConnectionConfig(environment="production", allows_writes=True)).is_locked
-    assert not Lock.from_config(ConnectionConfig(environment="staging")).is_locked
+    assert WriteLock.from_config(ConnectionConfig(environment="production")).is_locked
+    assert not WriteLock.from_config(ConnectionConfig(environment="production", allows_writes=True)).is_locked
+    assert not WriteLock.from_config(ConnectionConfig(environment="staging")).is_locked
 
 
 @pytest.mark.parametrize(
     "word", ["Production", "PRODUCTION", " prod ", "Prd", "LIVE", "eu-prod", "prod_2", "EUprod", "usprd1"]
 )
 def test_production_is_known_however_it_is_written(word: str) -> None:
-    assert Lock.from_config(ConnectionConfig(environment=word)).is_locked
+    assert WriteLock.from_config(ConnectionConfig(environment=word)).is_locked
 
 
 @pytest.mark.parametrize(
@@ -34,13 +34,13 @@ def test_production_is_known_however_it_is_written(word: str) -> None:
     ],
 )
 def test_other_environments_are_not_locked(word: str | None) -> None:
-    assert not Lock.from_config(ConnectionConfig(environment=word)).is_locked
-    assert not Lock.from_config(ConnectionConfig()).is_locked
+    assert not WriteLock.from_config(ConnectionConfig(environment=word)).is_locked
+    assert not WriteLock.from_config(ConnectionConfig()).is_locked
 
 
 def test_unlocked_for_a_while() -> None:
     now = [100.0]
-    lock = Lock(is_locked=True, monotonic=lambda: now[0])
+    lock = WriteLock(is_locked=True, monotonic=lambda: now[0])
     assert (lock.is_locked, lock.remaining_s) == (True, None)
     lock.unlock(60)
     assert (lock.is_locked, lock.remaining_s) == (False, 60.0)
@@ -51,7 +51,7 @@ def test_unlocked_for_a_while() -> None:
 
 
 def test_locked_at_once() -> None:
-    lock = Lock(is_locked=False)
+    lock = WriteLock(is_locked=False)
     assert lock.remaining_s is None
     lock.lock()
     assert lock.is_locked

@@ -9,7 +9,7 @@ import pytest
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.groups import partition_reads
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
-from ktui.adapters.changes.mistaken_moments import is_like_moment
+from ktui.adapters.changes.mistaken_moments import looks_like_timestamp
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.records.record import Record, TimestampType
@@ -32,12 +32,12 @@ __all__ = ["stage"]
     ],
 )
 def test_numbers_as_people_write_times(number: int) -> None:
-    assert is_like_moment(number)
+    assert looks_like_timestamp(number)
 
 
 @pytest.mark.parametrize("number", [0, 5000, 99_999_999, 9_999_999_999, 20261318, 2**63 - 1])
 def test_other_numbers_are_offsets(number: int) -> None:
-    assert not is_like_moment(number)
+    assert not looks_like_timestamp(number)
 
 
 @pytest.mark.parametrize(
@@ -69,7 +69,7 @@ async def test_records_without_a_time_are_not_taken_for_older(
         return Record(topic.name, partition, offset, at, TimestampType.CREATE, None, b"v")
 
     LittleCluster(stage.admin, has_times=False)
-    monkeypatch.setattr(partition_reads, "unread_record", unread_record)
+    monkeypatch.setattr(partition_reads, "read_next_record", unread_record)
     if at >= 0:
         await stage.plan(change)
         return

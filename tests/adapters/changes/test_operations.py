@@ -18,13 +18,13 @@ from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.plan import Outcome, OutcomeState
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
 from ktui.adapters.changes.reassignments.throttle import LEADER_RATE
-from ktui.adapters.changes.registry import operation_of
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.spec import DeleteTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -34,9 +34,9 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
-    ConnectionBroke,
+    ConnectionLostError,
     RequestError,
-    UnknownOutcome,
+    UnknownOutcomeError,
 )
 from tests.adapters.changes.audit_lines import audit_lines, phases
 from tests.adapters.changes.examples import EXAMPLES
@@ -62,23 +62,23 @@ EVERY = pytest.mark.parametrize("name", REQUESTS)
 @dataclass
 class Stage:
     admin: FakeAdmin
-    operator: Operator
-    paths: Paths
+    operator: ChangeExecutor
+    paths: ChangePaths
 
     @property
     def little(self) -> LittleCluster:
         return LittleCluster(self.admin)
 
-    async def run(self, change: Change) -> Outcome:
+    async def run(self, change: Change) -> ChangeOutcome:
         plan = await self.operator.plan(change)
         return await self.operator.apply(plan, typed=plan.confirmation.expected)
 
 
 @pytest.fixture
 def stage(tmp_path: Path) -> Stage:
-    admin, paths = FakeAdmin(), Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+    admin, paths = FakeAdmin(), ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     return Stage(
-        admin, Operator(admin, ConnectionConfig(), paths=paths, patience=Patience(0.05, 0.005)), paths
+        admin, ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.05, 0.005)), paths
     )
 
 
@@ -111,7 +111,7 @@ async def test_connection_lost_and_nothing_to_be_seen_is_unknown(stage: Stage, n
     plan = await stage.operator.plan(EXAMPLES[name].change)
     stage.admin.takes_effect = False
     stage.admin.link.breaks = {REQUESTS[name]}
-    with pytest.raises(UnknownOutcome, match="is unknown"):
+    with pytest.raises(UnknownOutcomeError, match="is unknown"):
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
     assert phases(stage.paths)[-1] == ("result", "unknown")
 
@@ -274,7 +274,7 @@ async def test_what_cannot_be_is_refused_before_anything(stage: Stage, change: C
 )
 def test_values_that_cannot_be_used(change: Change) -> None:
     with pytest.raises(ConfigError):
-        operation_of(change).check(change)
+        operation_for(change).check(change)
 
 
 async def test_records_up_to_a_time(stage: Stage) -> None:
@@ -360,11 +360,11 @@ async def test_the_definition_of_a_topic_that_may_be_deleted_is_kept_where_anoth
         del timeout_s
         if spec.name == "orders":
             return ChangeResult(ErrorCode.POLICY_VIOLATION, "not this one")
-        stage.admin.look_error = ConnectionBroke("the network is gone")
-        raise ConnectionBroke("one:9092 closed the connection")
+        stage.admin.look_error = ConnectionLostError("the network is gone")
+        raise ConnectionLostError("one:9092 closed the connection")
 
     monkeypatch.setattr(stage.admin, "delete", delete)
-    with pytest.raises(UnknownOutcome, match="not this one"):
+    with pytest.raises(UnknownOutcomeError, match="not this one"):
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
     assert list(stage.paths.definitions.glob("others-*"))
 

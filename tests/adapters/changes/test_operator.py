@@ -4,11 +4,11 @@ import asyncio
 
 import pytest
 
-from ktui.adapters.changes.admin import Defaults
+from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.change import ConfirmKind
 from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.changes.operator import Paths
-from ktui.adapters.changes.plan import ChangeStage, Impact, OutcomeState, Plan
+from ktui.adapters.changes.operator import ChangePaths
+from ktui.adapters.changes.plan import ChangePlan, ChangeStage, OutcomeState, TopicImpact
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.topics.definition import load_definition
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -19,23 +19,23 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
-    ConnectionBroke,
-    GuardRefused,
+    ConnectionLostError,
+    GuardError,
     RequestError,
-    UnknownOutcome,
+    UnknownOutcomeError,
 )
 from tests.adapters.changes.audit_lines import Make, audit_lines, phases
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
 from tests.tui.builders import topic
 
 
-def impact_of(plan: Plan) -> Impact:
+def impact_of(plan: ChangePlan) -> TopicImpact:
     assert plan.impact is not None
     return plan.impact
 
 
 async def test_a_plan_says_everything_and_sends_nothing(
-    admin: FakeAdmin, operator_of: Make, paths: Paths
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     target = ConnectionConfig(
         bootstrap_servers=(Address("one", 9092),), command_config="my client.properties"
@@ -70,13 +70,13 @@ async def test_defaults_are_named_as_such(admin: FakeAdmin, operator_of: Make) -
         "CreateTopics: orders, partitions from the cluster default (1), replication factor from the cluster "
         "default (3)"
     )
-    admin.broker_defaults = Defaults()
+    admin.broker_defaults = TopicDefaults()
     plan = await operator_of().plan(CreateTopic("orders"))
     assert plan.request.endswith("replication factor from the cluster default")
 
 
 async def test_created_and_watched_until_every_partition_has_a_leader(
-    admin: FakeAdmin, operator_of: Make, paths: Paths
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 2, 3))
@@ -93,7 +93,7 @@ async def test_created_and_watched_until_every_partition_has_a_leader(
 
 
 async def test_the_intent_is_on_disk_before_the_request(
-    admin: FakeAdmin, operator_of: Make, paths: Paths
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
@@ -121,9 +121,9 @@ async def test_created_without_the_right_to_look(admin: FakeAdmin, operator_of: 
     outcome = await operator.apply(plan)
     assert (outcome.state, outcome.sentence) == (OutcomeState.DONE, "Created orders.")
     assert "requires Describe" in outcome.notes[0]
-    admin.error = ConnectionBroke("it broke")
+    admin.error = ConnectionLostError("it broke")
     with pytest.raises(
-        UnknownOutcome,
+        UnknownOutcomeError,
         match="unknown whether orders was created: you are not authorized to describe the topic",
     ):
         await operator.apply(plan)
@@ -168,7 +168,9 @@ async def test_zookeeper_mode_would_take_brokers_that_do_not_exist(
         await operator_of().plan(spec)
 
 
-async def test_a_name_taken_between_plan_and_apply(admin: FakeAdmin, operator_of: Make, paths: Paths) -> None:
+async def test_a_name_taken_between_plan_and_apply(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
     admin.put("orders", ((1,),), topic_id=SECOND_ID)
@@ -208,7 +210,7 @@ async def test_a_name_taken_between_plan_and_apply(admin: FakeAdmin, operator_of
     ],
 )
 async def test_each_refusal_of_a_creation_is_its_own_sentence(
-    admin: FakeAdmin, operator_of: Make, paths: Paths, answer: ChangeResult, part: str
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths, answer: ChangeResult, part: str
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 5))
@@ -225,7 +227,7 @@ async def test_each_refusal_of_a_creation_is_its_own_sentence(
 
 
 async def test_a_dry_run_changes_nothing_and_tells_what_would_be(
-    admin: FakeAdmin, operator_of: Make, paths: Paths
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     admin.answer = ChangeResult(partitions=6, replication_factor=3)
     answer = await operator_of(ConnectionConfig(is_read_only=True)).validate(CreateTopic("orders"))
@@ -247,7 +249,7 @@ async def test_a_dry_run_changes_nothing_and_tells_what_would_be(
 async def test_a_refused_deletion_is_not_sent_and_is_written_down(
     admin: FakeAdmin,
     operator_of: Make,
-    paths: Paths,
+    paths: ChangePaths,
     target: ConnectionConfig,
     typed: str | None,
     guard: GuardName,
@@ -256,7 +258,7 @@ async def test_a_refused_deletion_is_not_sent_and_is_written_down(
     operator = operator_of(target)
     plan = await operator.plan(DeleteTopic("orders"))
     assert bool(plan.refusals) == (guard is not GuardName.NAME)
-    with pytest.raises(GuardRefused) as caught:
+    with pytest.raises(GuardError) as caught:
         await operator.apply(plan, typed=typed)
     assert caught.value.guard is guard
     assert admin.sent == []
@@ -270,23 +272,23 @@ async def test_the_cluster_is_asked_who_it_is_right_before(admin: FakeAdmin, ope
     operator = operator_of(ConnectionConfig(expect_cluster_id="cluster-a"))
     plan = await operator.plan(DeleteTopic("orders"))
     admin.cluster_id = "cluster-b"
-    with pytest.raises(GuardRefused, match="cluster-b"):
+    with pytest.raises(GuardError, match="cluster-b"):
         await operator.apply(plan, typed="orders")
     assert admin.sent == []
 
 
-async def test_no_audit_no_change(admin: FakeAdmin, operator_of: Make, paths: Paths) -> None:
+async def test_no_audit_no_change(admin: FakeAdmin, operator_of: Make, paths: ChangePaths) -> None:
     paths.audit.parent.parent.joinpath("state").write_text("in the way")
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
-    with pytest.raises(GuardRefused) as caught:
+    with pytest.raises(GuardError) as caught:
         await operator.apply(plan)
     assert caught.value.guard is GuardName.AUDIT
     assert admin.sent == []
 
 
 async def test_deleted_by_id_with_its_definition_saved(
-    admin: FakeAdmin, operator_of: Make, paths: Paths
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     admin.put("orders", ((1, 2), (2, 3)))
     admin.configs["orders"] = {"retention.ms": "1000"}
@@ -312,7 +314,7 @@ async def test_deleted_by_id_with_its_definition_saved(
 
 
 async def test_a_topic_made_anew_meanwhile_survives(
-    admin: FakeAdmin, operator_of: Make, paths: Paths
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     admin.put("orders", ((1, 2),))
     operator = operator_of()
@@ -351,7 +353,7 @@ async def test_a_topic_made_anew_right_after_is_told_of(admin: FakeAdmin, operat
     ],
 )
 async def test_each_refusal_of_a_deletion_is_its_own_sentence(
-    admin: FakeAdmin, operator_of: Make, paths: Paths, answer: ChangeResult, part: str
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths, answer: ChangeResult, part: str
 ) -> None:
     admin.put("orders", ((1, 2),))
     operator = operator_of()
@@ -365,7 +367,7 @@ async def test_each_refusal_of_a_deletion_is_its_own_sentence(
 
 @pytest.mark.parametrize("mark", [True, None])
 async def test_zookeeper_mode_is_queued_until_the_marker_is_gone(
-    admin: FakeAdmin, operator_of: Make, paths: Paths, mark: bool | None
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths, mark: bool | None
 ) -> None:
     admin.mode = Mode.ZOOKEEPER
     admin.put("orders", ((1, 2),))

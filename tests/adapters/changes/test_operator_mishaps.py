@@ -5,20 +5,20 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.admin import Identity
+from ktui.adapters.changes.admin import ClusterInfo
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.reassign import Reassign
-from ktui.adapters.changes.operator import Paths
+from ktui.adapters.changes.operator import ChangePaths
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
-from ktui.adapters.changes.registry import operation_of
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import (
     AuthorizationError,
-    ConnectFailed,
-    ConnectionBroke,
+    ConnectError,
+    ConnectionLostError,
     ConnectStep,
-    UnknownOutcome,
+    UnknownOutcomeError,
 )
 from tests.adapters.changes.audit_lines import Make, phases
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -28,7 +28,7 @@ from tests.adapters.changes.little_cluster import LittleCluster, with_orders
 async def test_connection_lost_and_the_topic_is_there(admin: FakeAdmin, operator_of: Make) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 2, 2))
-    admin.error = ConnectionBroke("one:9092 closed the connection")
+    admin.error = ConnectionLostError("one:9092 closed the connection")
     stages: list[ChangeProgress] = []
     outcome = await operator.apply(plan, report=stages.append)
     assert outcome.is_done
@@ -38,12 +38,12 @@ async def test_connection_lost_and_the_topic_is_there(admin: FakeAdmin, operator
 
 
 async def test_connection_lost_and_nothing_to_be_seen(
-    admin: FakeAdmin, operator_of: Make, paths: Paths
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 2, 2))
-    admin.error, admin.takes_effect = ConnectionBroke("gone"), False
-    with pytest.raises(UnknownOutcome, match="is unknown"):
+    admin.error, admin.takes_effect = ConnectionLostError("gone"), False
+    with pytest.raises(UnknownOutcomeError, match="is unknown"):
         await operator.apply(plan)
     assert phases(paths)[-1] == ("result", "unknown")
 
@@ -51,9 +51,9 @@ async def test_connection_lost_and_nothing_to_be_seen(
 async def test_connection_lost_and_a_different_topic_is_there(admin: FakeAdmin, operator_of: Make) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 2, 2))
-    admin.error, admin.takes_effect = ConnectionBroke("gone"), False
+    admin.error, admin.takes_effect = ConnectionLostError("gone"), False
     admin.on_change = lambda: admin.put("orders", ((1,),))
-    with pytest.raises(UnknownOutcome, match="without the requested partitions"):
+    with pytest.raises(UnknownOutcomeError, match="without the requested partitions"):
         await operator.apply(plan)
 
 
@@ -61,8 +61,8 @@ async def test_connection_lost_while_deleting(admin: FakeAdmin, operator_of: Mak
     admin.put("orders", ((1, 2),))
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
-    admin.error, admin.takes_effect = ConnectionBroke("gone"), False
-    with pytest.raises(UnknownOutcome, match="still report it"):
+    admin.error, admin.takes_effect = ConnectionLostError("gone"), False
+    with pytest.raises(UnknownOutcomeError, match="still report it"):
         await operator.apply(plan, typed="orders")
     admin.takes_effect = True
     assert (await operator.apply(plan, typed="orders")).is_done
@@ -78,11 +78,11 @@ async def test_the_controller_being_slow_is_looked_after(admin: FakeAdmin, opera
     assert "did not finish before the request timed out" in outcome.notes[0]
 
 
-async def test_not_sent_is_told_from_unknown(admin: FakeAdmin, operator_of: Make, paths: Paths) -> None:
+async def test_not_sent_is_told_from_unknown(admin: FakeAdmin, operator_of: Make, paths: ChangePaths) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
-    admin.error, admin.takes_effect = ConnectFailed("one:9092", ConnectStep.CONNECT, "refused"), False
-    with pytest.raises(ConnectFailed):
+    admin.error, admin.takes_effect = ConnectError("one:9092", ConnectStep.CONNECT, "refused"), False
+    with pytest.raises(ConnectError):
         await operator.apply(plan)
     assert phases(paths)[-1] == ("result", "not sent")
 
@@ -98,19 +98,19 @@ async def test_all_rights_are_named_with_the_first_that_is_missing(
 
 
 async def test_the_definition_of_a_topic_that_stays_is_not_kept(
-    admin: FakeAdmin, operator_of: Make, paths: Paths
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     admin.put("orders", ((1,),))
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
-    admin.error, admin.takes_effect = ConnectFailed("one:9092", ConnectStep.CONNECT, "refused"), False
-    with pytest.raises(ConnectFailed):
+    admin.error, admin.takes_effect = ConnectError("one:9092", ConnectStep.CONNECT, "refused"), False
+    with pytest.raises(ConnectError):
         await operator.apply(plan, typed="orders")
     assert list(paths.definitions.iterdir()) == []
 
 
 async def test_an_interrupted_change_is_written_down(
-    admin: FakeAdmin, operator_of: Make, paths: Paths
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
@@ -130,14 +130,14 @@ async def test_an_interrupted_change_is_written_down(
 
 def test_what_is_told_of_an_interrupted_change_fits_how_far_it_was() -> None:
     spec = DeleteTopic("orders")
-    said = {stage: operation_of(spec).interruption_message(spec, stage) for stage in ChangeStage}
+    said = {stage: operation_for(spec).interruption_message(spec, stage) for stage in ChangeStage}
     assert said[ChangeStage.CHECKING] == "Interrupted: orders was not deleted."
     unknown = "Interrupted before the response arrived. It is unknown whether orders was deleted."
     assert said[ChangeStage.SENT] == said[ChangeStage.LOST] == unknown
 
 
 async def test_a_result_that_cannot_be_written_is_told(
-    admin: FakeAdmin, operator_of: Make, paths: Paths
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
@@ -168,9 +168,9 @@ async def test_what_was_never_sent_is_said_not_to_be_done(
     operator = operator_of()
     plan = await operator.plan(change)
 
-    async def nobody() -> Identity:
-        raise ConnectFailed("one:9092", ConnectStep.CONNECT, "connection refused")
+    async def nobody() -> ClusterInfo:
+        raise ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
 
     admin.identity = nobody  # type: ignore[method-assign]
-    with pytest.raises(ConnectFailed, match=f"^{undone}: one:9092: connect: connection refused$"):
+    with pytest.raises(ConnectError, match=f"^{undone}: one:9092: connect: connection refused$"):
         await operator.apply(plan, typed=plan.confirmation.expected)

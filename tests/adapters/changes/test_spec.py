@@ -4,16 +4,16 @@ import pytest
 
 from ktui.adapters.changes.spec import (
     CreateTopic,
-    check_create,
     format_assignment,
     parse_assignment,
     parse_configs,
+    validate_create_topic,
 )
 from ktui.adapters.common.errors import ConfigError
 
 
 def test_a_spec_may_leave_everything_to_the_cluster() -> None:
-    check_create(CreateTopic("orders"))
+    validate_create_topic(CreateTopic("orders"))
 
 
 @pytest.mark.parametrize(
@@ -37,7 +37,7 @@ def test_a_spec_may_leave_everything_to_the_cluster() -> None:
 )
 def test_a_value_that_cannot_be_used_is_named(spec: CreateTopic, part: str) -> None:
     with pytest.raises(ConfigError) as caught:
-        check_create(spec)
+        validate_create_topic(spec)
     assert part in str(caught.value)
 
 

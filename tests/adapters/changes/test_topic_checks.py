@@ -7,13 +7,13 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.changes.topic_checks import still_the_same
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.topic_checks import check_topic_unchanged
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
 
-BRIEF = Patience(0.05, 0.005)
+BRIEF = WaitPolicy(0.05, 0.005)
 OLD = TopicDescription("orders", FIRST_ID, False, ())
 NEW = replace(OLD, id=SECOND_ID)
 
@@ -34,7 +34,7 @@ class Brokers(FakeAdmin):
 async def look(*looks: Sequence[TopicDescription | None]) -> int:
     """Run the check and return how often it queried the brokers."""
     brokers = Brokers(*looks)
-    await still_the_same(brokers, "orders", FIRST_ID, BRIEF)
+    await check_topic_unchanged(brokers, "orders", FIRST_ID, BRIEF)
     return brokers.requests
 
 
@@ -72,11 +72,11 @@ async def test_what_may_not_be_seen_is_left_to_the_cluster() -> None:
         async def describe_on_brokers(self, name: str) -> Sequence[TopicDescription | None]:
             raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
 
-    await still_the_same(Hidden([]), "orders", FIRST_ID, BRIEF)
+    await check_topic_unchanged(Hidden([]), "orders", FIRST_ID, BRIEF)
 
 
 async def test_without_topic_ids_it_only_has_to_be_there() -> None:
     bare = replace(OLD, id=None)
-    await still_the_same(Brokers([bare, bare]), "orders", None, BRIEF)
+    await check_topic_unchanged(Brokers([bare, bare]), "orders", None, BRIEF)
     with pytest.raises(RequestError, match="Topic orders does not exist"):
-        await still_the_same(Brokers([None, None]), "orders", None, BRIEF)
+        await check_topic_unchanged(Brokers([None, None]), "orders", None, BRIEF)

@@ -13,7 +13,7 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ConnectionBroke, NoResponseError
+from ktui.adapters.common.errors import AdapterError, ConnectionLostError, NoResponseError
 from tests.adapters.client.connections.scripted_link import Sent, response
 
 Handler = Callable[[int, Any], Mapping[str, Any]]
@@ -158,6 +158,6 @@ class _Link:
             raise cluster.failing[self.broker]
         if self.broker in cluster.silent:
             await asyncio.sleep(self.timeout_s)
-            raise ConnectionBroke(f"broker {self.broker}: no response")
+            raise ConnectionLostError(f"broker {self.broker}: no response")
         request = Sent(api_key, version, body, is_flexible).read()
         return response(api_key, version, cluster.handlers[api](self.broker, request))

@@ -14,28 +14,28 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.leaders import LeaderMap
-from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.retries import NO_RETRY, RetryPolicy
 from ktui.adapters.client.types import OffsetRange, OffsetSpec, TopicDescription
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
-    ClusterMismatch,
-    ConnectFailed,
-    ConnectionBroke,
+    ClusterMismatchError,
+    ConnectError,
+    ConnectionLostError,
     ConnectStep,
     NoResponseError,
     ProtocolError,
     RequestError,
-    RequestWithheld,
+    RequestWithheldError,
 )
 from tests.adapters.client.fake_cluster import FakeCluster
 from tests.support.patience import PATIENCE_S
 
 ORDERS = [("orders", 0), ("orders", 1), ("orders", 2)]
 ENDS = {("orders", 0): 100, ("orders", 1): 101, ("orders", 2): 102}
-REFUSED = ConnectFailed("host2:9092", ConnectStep.CONNECT, "refused")
+REFUSED = ConnectError("host2:9092", ConnectStep.CONNECT, "refused")
 NOT_CONTROLLER = ChangeResult(ErrorCode.NOT_CONTROLLER)
 
 
@@ -126,7 +126,7 @@ async def test_a_silent_broker_fails_only_its_partitions(cluster: FakeCluster) -
     cluster.silent = {2}
     found = await KafkaClient(cluster, timeout_s=0.01).list_offsets(ORDERS, OffsetSpec.LATEST)
     assert known_values(found) == {("orders", 0): 100, ("orders", 2): 102}
-    assert isinstance(found["orders", 1], ConnectionBroke)
+    assert isinstance(found["orders", 1], ConnectionLostError)
     assert cluster.receivers(ApiKey.LIST_OFFSETS).count(2) == 1
 
 
@@ -171,7 +171,7 @@ async def test_a_recreated_topic_is_not_read(cluster: FakeCluster, client: Kafka
 
 
 async def test_a_throttled_read_is_retried_until_the_time_is_up(client: KafkaClient) -> None:
-    throttled = refusal(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
+    throttled = error_for_code(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
     assert await client.on_leader(ApiKey.FETCH, ("orders", 0), Script(throttled, throttled, "ok")) == "ok"
     with pytest.raises(RequestError, match="quota"):
         await client.on_leader(ApiKey.FETCH, ("orders", 0), Script(throttled), retry=RetryPolicy(0.01))
@@ -187,7 +187,11 @@ async def test_an_omitted_partition_is_an_error(client: KafkaClient) -> None:
 
 @pytest.mark.parametrize(
     ("error", "receivers"),
-    [(REFUSED, [2, 3]), (ConnectionBroke("gone"), [2]), (refusal(ErrorCode.NOT_LEADER_OR_FOLLOWER), [2])],
+    [
+        (REFUSED, [2, 3]),
+        (ConnectionLostError("gone"), [2]),
+        (error_for_code(ErrorCode.NOT_LEADER_OR_FOLLOWER), [2]),
+    ],
 )
 async def test_a_change_follows_a_leader_only_if_it_was_not_sent(
     cluster: FakeCluster, client: KafkaClient, error: AdapterError, receivers: list[int]
@@ -207,7 +211,8 @@ async def test_kraft_brokers_forward_to_the_controller(cluster: FakeCluster, cli
 
 
 @pytest.mark.parametrize(
-    "rejection", [NOT_CONTROLLER, {"a": NOT_CONTROLLER}, [NOT_CONTROLLER], refusal(ErrorCode.NOT_CONTROLLER)]
+    "rejection",
+    [NOT_CONTROLLER, {"a": NOT_CONTROLLER}, [NOT_CONTROLLER], error_for_code(ErrorCode.NOT_CONTROLLER)],
 )
 async def test_where_brokers_do_not_forward_the_named_controller_is_used(
     cluster: FakeCluster, client: KafkaClient, rejection: object
@@ -236,11 +241,11 @@ async def test_a_zookeeper_controller_is_followed(
 @pytest.mark.parametrize(
     "error",
     [
-        ConnectionBroke("gone"),
+        ConnectionLostError("gone"),
         ProtocolError("garbage"),
-        RequestWithheld("ZooKeeper is down"),
-        ClusterMismatch("host1:9092", "b", "a"),
-        refusal(ErrorCode.REQUEST_TIMED_OUT),
+        RequestWithheldError("ZooKeeper is down"),
+        ClusterMismatchError("host1:9092", "b", "a"),
+        error_for_code(ErrorCode.REQUEST_TIMED_OUT),
     ],
 )
 async def test_a_change_is_not_resent_after_other_errors(client: KafkaClient, error: AdapterError) -> None:
@@ -266,10 +271,10 @@ async def test_without_a_controller_nothing_is_sent(cluster: FakeCluster, client
 async def test_a_lost_lookup_does_not_look_like_a_lost_change(
     cluster: FakeCluster, client: KafkaClient
 ) -> None:
-    cluster.failing = {1: ConnectionBroke("gone")}
+    cluster.failing = {1: ConnectionLostError("gone")}
     with pytest.raises(NoResponseError) as raised:
         await client.on_broker(ApiKey.DELETE_RECORDS, 2, Script("ok"))
-    assert not isinstance(raised.value, ConnectionBroke)
+    assert not isinstance(raised.value, ConnectionLostError)
 
 
 async def test_a_known_coordinator_needs_no_lookup(cluster: FakeCluster, client: KafkaClient) -> None:
@@ -281,7 +286,7 @@ async def test_a_known_coordinator_needs_no_lookup(cluster: FakeCluster, client:
 
 async def test_a_coordinator_is_followed_while_it_moves_and_loads(client: KafkaClient) -> None:
     loading = {("orders", 0): ChangeResult(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)}
-    send = Script(refusal(ErrorCode.NOT_COORDINATOR), loading, "ok")
+    send = Script(error_for_code(ErrorCode.NOT_COORDINATOR), loading, "ok")
     assert await client.on_coordinator(ApiKey.OFFSET_COMMIT, "billing", send, coordinator=3) == "ok"
     assert send.sent == [(3, Lane.ADMIN), (2, Lane.ADMIN), (2, Lane.ADMIN)]
 
@@ -314,7 +319,7 @@ async def test_slow_and_large_reads_stay_off_the_lane_of_metadata(
 
 
 async def test_groups_are_listed_once_the_broker_has_loaded_them(client: KafkaClient) -> None:
-    send = Script(refusal(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS), "ok")
+    send = Script(error_for_code(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS), "ok")
     assert await client.on_broker(ApiKey.LIST_GROUPS, 2, send) == "ok"
-    with pytest.raises(ConnectFailed):
+    with pytest.raises(ConnectError):
         await client.on_broker(ApiKey.LIST_GROUPS, 2, Script(REFUSED, "ok"))

@@ -21,33 +21,38 @@ from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connectors.failed_record import failed_record
+from ktui.adapters.connectors.failed_record import find_failed_record
 from ktui.adapters.connectors.model import Connector
-from ktui.adapters.connectors.status_log import states_since
+from ktui.adapters.connectors.status_log import read_state_times
 from ktui.adapters.dead_letters.causes import CauseCounter
-from ktui.adapters.dead_letters.journal import Batch, Ending, Written, ending_of
-from ktui.adapters.dead_letters.letter import letter_of
-from ktui.adapters.dead_letters.originals import Originals
+from ktui.adapters.dead_letters.journal import (
+    BatchOutcome,
+    JournalBatch,
+    ProducedRecordLocation,
+    check_batch_outcome,
+)
+from ktui.adapters.dead_letters.letter import parse_dead_letter
+from ktui.adapters.dead_letters.originals import OriginalFetcher
 from ktui.adapters.groups.causes.closer import PartitionInspector
-from ktui.adapters.groups.causes.facts import PartFacts
+from ktui.adapters.groups.causes.facts import PartitionFacts
 from ktui.adapters.groups.model import PartitionOffset
-from ktui.adapters.groups.past.log_reading import read_past
+from ktui.adapters.groups.past.log_reading import read_group_log
 from ktui.adapters.groups.unread import read_first_records
-from ktui.adapters.records.again.neighbours import whole
+from ktui.adapters.records.again.neighbours import fetch_full_record
 from ktui.adapters.records.filters.filter_text import parse_filter
-from ktui.adapters.records.partitioning.learner import Learner
-from ktui.adapters.records.reading.newest import newest_records
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.reading.newest import fetch_recent_records
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
-from ktui.adapters.records.reading.placing import place
-from ktui.adapters.records.reading.reaching import count_back
-from ktui.adapters.records.reading.record_buffer import Handover
+from ktui.adapters.records.reading.placing import assign_start_offsets
+from ktui.adapters.records.reading.reaching import adjust_starts_for_gaps
+from ktui.adapters.records.reading.record_buffer import RecordQueue
 from ktui.adapters.records.reading.run import TailContext
-from ktui.adapters.records.reading.sampling import Sampling
-from ktui.adapters.records.reading.start import handed_over, lookup_of
+from ktui.adapters.records.reading.sampling import KeySampler
+from ktui.adapters.records.reading.start import create_topic_lookup, stream_tail
 from ktui.adapters.records.record import Record, TimestampType
-from ktui.adapters.records.search.start import searched
+from ktui.adapters.records.search.start import open_search
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import Back, Earliest
+from ktui.adapters.records.tail_start import Earliest, LastRecords
 from tests.support.clients.dead_letters import connect_headers
 from tests.support.clusters.log_cluster import BROKERS, NOW_MS, PRODUCER_ID, ZSTD, FakePartition, LogCluster
 from tests.support.records import record
@@ -104,22 +109,24 @@ async def dead_letter_causes(wanted: Wanted) -> str | None:
 @reader
 async def dead_letter_original(wanted: Wanted) -> str | None:
     headers = tuple(connect_headers(TOPIC, 0, wanted.offset, "DataException", "bad"))
-    found = await Originals(wanted.admin).fetch(
-        letter_of(record(headers=headers)._replace(timestamp=2 * NOW_MS))
+    found = await OriginalFetcher(wanted.admin).fetch(
+        parse_dead_letter(record(headers=headers)._replace(timestamp=2 * NOW_MS))
     )
     return found if isinstance(found, str) else FOUND if found.key == KEY else None
 
 
 @reader
 async def send_back_journal(wanted: Wanted) -> str | None:
-    ending = await ending_of(wanted.admin, Batch((), Written(TOPIC, 0, wanted.offset, PRODUCER_ID)))
-    return {Ending.COMMITTED: FOUND, Ending.OPEN: "open transaction"}.get(ending)
+    ending = await check_batch_outcome(
+        wanted.admin, JournalBatch((), ProducedRecordLocation(TOPIC, 0, wanted.offset, PRODUCER_ID))
+    )
+    return {BatchOutcome.COMMITTED: FOUND, BatchOutcome.OPEN: "open transaction"}.get(ending)
 
 
 @reader
 async def group_why(wanted: Wanted) -> str | None:
     log, inspector = wanted.log, PartitionInspector(wanted.cluster.pool, timeout_s=5)
-    facts = PartFacts(
+    facts = PartitionFacts(
         TOPIC, 0, committed=log.log_start, start=0, end=log.high_watermark, stable=log.last_stable
     )
     (part,), unknown = await inspector.inspect(wanted.snapshot, [facts], None)
@@ -130,7 +137,7 @@ async def group_why(wanted: Wanted) -> str | None:
 
 @reader
 async def group_history(wanted: Wanted) -> str | None:
-    past = await read_past(wanted.cluster.pool, "billing")
+    past = await read_group_log(wanted.cluster.pool, "billing")
     return FOUND if ("orders", 0) in past.commits else past.reason
 
 
@@ -151,19 +158,19 @@ async def skip_record(wanted: Wanted) -> str | None:
 
 @reader
 async def connector_failed_record(wanted: Wanted) -> str | None:
-    found = await failed_record(wanted.cluster.pool, wanted.snapshot, SINK, "Unknown magic byte")
+    found = await find_failed_record(wanted.cluster.pool, wanted.snapshot, SINK, "Unknown magic byte")
     return FOUND if found and found.is_exact and found.place.offset == wanted.offset else None
 
 
 @reader
 async def connector_status_log(wanted: Wanted) -> str | None:
-    found = await states_since(wanted.cluster.pool, wanted.snapshot.topics, [SINK])
+    found = await read_state_times(wanted.cluster.pool, wanted.snapshot.topics, [SINK])
     return FOUND if found.get(("sink", None)) == (NOW_MS + wanted.offset) / 1000 else None
 
 
 @reader
 async def newest(wanted: Wanted) -> str | None:
-    found = await newest_records(wanted.cluster.pool, wanted.cluster.topic(TOPIC))
+    found = await fetch_recent_records(wanted.cluster.pool, wanted.cluster.topic(TOPIC))
     return FOUND if found.records and found.records[0].offset >= wanted.offset else None
 
 
@@ -171,28 +178,28 @@ async def newest(wanted: Wanted) -> str | None:
 async def around(wanted: Wanted) -> str | None:
     at = wanted.offset
     cut = Record(TOPIC, 0, at, NOW_MS + at, TimestampType.CREATE, KEY, VALUE[:1], cut=len(VALUE) - 1)
-    return FOUND if (await whole(wanted.cluster, cut)).value == VALUE else None
+    return FOUND if (await fetch_full_record(wanted.cluster, cut)).value == VALUE else None
 
 
 async def placed(wanted: Wanted, spec: TailSpec) -> TailContext:
-    run, cluster = TailContext(spec, Handover()), wanted.cluster
+    run, cluster = TailContext(spec, RecordQueue()), wanted.cluster
     run.topic_id, run.cursors[0] = cluster.topic_ids[TOPIC], PartitionCursor(0, leader=wanted.log.leader)
-    await place(run, lookup_of(cluster.pool, cluster, TOPIC))
+    await assign_start_offsets(run, create_topic_lookup(cluster.pool, cluster, TOPIC))
     return run
 
 
 @reader
 async def key_sampling(wanted: Wanted) -> str | None:
-    run, learner = await placed(wanted, TailSpec(TOPIC, Earliest())), Learner(1)
-    await Sampling(run, wanted.cluster.pool, learner).sample()
+    run, learner = await placed(wanted, TailSpec(TOPIC, Earliest())), PartitionerLearner(1)
+    await KeySampler(run, wanted.cluster.pool, learner).sample()
     return FOUND if learner.samples else " ".join(run.view().notes) or None
 
 
 @reader
 async def last_records(wanted: Wanted) -> str | None:
     """The last offset is a transaction marker, so the last record is one offset further back."""
-    run = await placed(wanted, TailSpec(TOPIC, Back(1)))
-    await count_back(run, wanted.cluster.pool)
+    run = await placed(wanted, TailSpec(TOPIC, LastRecords(1)))
+    await adjust_starts_for_gaps(run, wanted.cluster.pool)
     return FOUND if run.cursors[0].behind == 2 else None
 
 
@@ -205,12 +212,12 @@ async def streamed(start: Callable[..., Any], wanted: Wanted) -> str | None:
 
 @reader
 async def tail(wanted: Wanted) -> str | None:
-    return await streamed(handed_over, wanted)
+    return await streamed(stream_tail, wanted)
 
 
 @reader
 async def search(wanted: Wanted) -> str | None:
-    return await streamed(searched, wanted)
+    return await streamed(open_search, wanted)
 
 
 STREAMING: Final = {"tail", "search"}

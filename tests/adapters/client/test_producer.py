@@ -18,10 +18,10 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
-    ConnectFailed,
+    ConnectError,
     NoResponseError,
     RequestError,
-    UnknownOutcome,
+    UnknownOutcomeError,
 )
 from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
@@ -115,7 +115,7 @@ def test_a_duplicate_sequence_number_is_an_acknowledgement(cluster: Cluster) -> 
 
 def test_lost_responses_end_in_an_unknown_outcome(cluster: Cluster) -> None:
     cluster.admin.link.breaks.add(ApiKey.PRODUCE)
-    with pytest.raises(UnknownOutcome, match=r"closed the connection.*may or may not have been stored"):
+    with pytest.raises(UnknownOutcomeError, match=r"closed the connection.*may or may not have been stored"):
         cluster.write(writer := cluster.writer(), record(1))
     assert (cluster.values, writer.landed, writer.first_unwritten) == ([b"1"], {}, 1)
     assert len(cluster.batches) > 1
@@ -124,7 +124,7 @@ def test_lost_responses_end_in_an_unknown_outcome(cluster: Cluster) -> None:
 def test_a_rejection_after_a_possible_append_is_an_unknown_outcome(cluster: Cluster) -> None:
     codes = {1: ErrorCode.REQUEST_TIMED_OUT}
     cluster.respond(lambda number, _: with_code(codes.get(number, ErrorCode.NOT_ENOUGH_REPLICAS)))
-    with pytest.raises(UnknownOutcome):
+    with pytest.raises(UnknownOutcomeError):
         cluster.write(cluster.writer(), record(1))
 
 
@@ -134,7 +134,7 @@ def test_too_few_replicas_is_a_rejection(cluster: Cluster) -> None:
         cluster.write(cluster.writer(), record(1))
 
 
-@pytest.mark.parametrize("error", [ConnectFailed, NoResponseError])
+@pytest.mark.parametrize("error", [ConnectError, NoResponseError])
 def test_records_for_an_unreachable_or_missing_leader_are_not_sent(
     cluster: Cluster, error: type[AdapterError]
 ) -> None:
@@ -194,7 +194,7 @@ def test_the_writer_stops_accepting_records_while_a_leader_is_down(cluster: Clus
             await writer.put(record(number, value=b"x" * 30))
             accepted.append(number)
 
-    with pytest.raises(ConnectFailed):
+    with pytest.raises(ConnectError):
         cluster.run(fill())
     assert len(accepted) == 3
 
@@ -206,7 +206,7 @@ def test_without_a_producer_id_only_rejected_batches_are_resent(cluster: Cluster
     cluster.write(cluster.writer(), record(1))
     assert [struct.unpack_from(">qhi", batch, 43) for batch in cluster.batches] == [(-1, -1, -1)] * 2
     cluster.admin.link.breaks.add(ApiKey.PRODUCE)
-    with pytest.raises(UnknownOutcome):
+    with pytest.raises(UnknownOutcomeError):
         cluster.write(cluster.writer(), record(2))
     assert cluster.values == [b"1", b"2"]
 
@@ -215,7 +215,7 @@ def test_without_a_producer_id_only_rejected_batches_are_resent(cluster: Cluster
 def test_without_a_producer_id_a_possible_append_is_not_retried(cluster: Cluster, code: int) -> None:
     cluster.deny_producer_id()
     cluster.respond(lambda *_: with_code(code))
-    with pytest.raises(UnknownOutcome):
+    with pytest.raises(UnknownOutcomeError):
         cluster.write(cluster.writer(), record(1))
     assert cluster.values == [b"1"]
 

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from ktui.adapters.cluster.events import SourceName, Stamp, TopicState
 from ktui.adapters.cluster.model import Broker, BrokerState
-from ktui.adapters.cluster.partitions import Partition, table_of
+from ktui.adapters.cluster.partitions import Partition, build_table
 from ktui.adapters.cluster.topics import Topic, TopicSettings
 
 
@@ -26,7 +26,7 @@ def partition(
 
 
 def table(count: int = 1, *, isr: Sequence[int] = (1, 2, 3), leader: int = 1, epoch: int = 0) -> bytes:
-    return table_of(partition(index, leader, isr=isr, epoch=epoch) for index in range(count))
+    return build_table(partition(index, leader, isr=isr, epoch=epoch) for index in range(count))
 
 
 def topic(name: str, count: int = 1, *, isr: Sequence[int] = (1, 2, 3), min_isr: int | None = 2) -> Topic:

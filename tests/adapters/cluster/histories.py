@@ -25,10 +25,10 @@ from ktui.adapters.cluster.events import (
     VersionsInferred,
 )
 from ktui.adapters.cluster.model import (
-    AskedController,
     ClusterSnapshot,
     Controller,
-    DirectoryUse,
+    ControllerProbe,
+    LogDirUsage,
     Mode,
     Quorum,
     QuorumReplica,
@@ -48,7 +48,7 @@ def history(seed: int, batches: int = 60) -> Iterator[list[ClusterEvent]]:
     yield [
         ClusterIdentified(Stamp(SourceName.POLL, now), "made-up", Mode.KRAFT, "4.4-IV2"),
         BrokersChanged(Stamp(SourceName.POLL, now), tuple(map(broker, (1, 2, 3)))),
-        ControllersAsked(Stamp(SourceName.POLL, now), (AskedController(101, "c:1", answers=True, epoch=7),)),
+        ControllersAsked(Stamp(SourceName.POLL, now), (ControllerProbe(101, "c:1", answers=True, epoch=7),)),
         TopicsReplaced(Stamp(SourceName.POLL, now), tuple(map(state, NAMES)), is_complete=True),
     ]
     for _ in range(batches):
@@ -81,7 +81,7 @@ def _event(rng: random.Random, now: float) -> ClusterEvent:
         lambda: LogDirsObserved(
             stamp,
             rng.randint(1, 3),
-            (DirectoryUse("/data", None, 100, 50),),
+            (LogDirUsage("/data", None, 100, 50),),
             {each: {0: rng.randint(1, 1 << 40)} for each in rng.sample(NAMES, 3)},
         ),
         lambda: SourceState(stamp, "topics", "broker 1", rng.choice(["does not answer", None])),

@@ -1,6 +1,6 @@
 from __future__ import annotations
 
-from ktui.adapters.cluster.cluster_mode import KindsTold
+from ktui.adapters.cluster.cluster_mode import ClusterModeTracker
 from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot, Migration, Mode
 
@@ -12,14 +12,14 @@ def told(source: SourceName, mode: Mode | None, migration: Migration | None = No
 
 
 def test_what_brokers_see_of_a_migration_does_not_hide_it() -> None:
-    kinds, snapshot = KindsTold(), ClusterSnapshot()
+    kinds, snapshot = ClusterModeTracker(), ClusterSnapshot()
     snapshot = kinds.take(snapshot, told(SourceName.ZOOKEEPER, Mode.MIGRATING, MIGRATION))
     snapshot = kinds.take(snapshot, told(SourceName.POLL, Mode.ZOOKEEPER))
     assert (snapshot.mode, snapshot.migration) == (Mode.MIGRATING, MIGRATION)
 
 
 def test_once_zookeeper_is_left_behind_the_brokers_know() -> None:
-    kinds, snapshot = KindsTold(), ClusterSnapshot()
+    kinds, snapshot = ClusterModeTracker(), ClusterSnapshot()
     snapshot = kinds.take(snapshot, told(SourceName.ZOOKEEPER, Mode.MIGRATING, MIGRATION))
     snapshot = kinds.take(snapshot, told(SourceName.POLL, Mode.KRAFT))
     assert snapshot.mode is Mode.MIGRATING
@@ -28,12 +28,12 @@ def test_once_zookeeper_is_left_behind_the_brokers_know() -> None:
 
 
 def test_another_one_is_brought_to_the_same() -> None:
-    kinds, snapshot = KindsTold(), ClusterSnapshot()
+    kinds, snapshot = ClusterModeTracker(), ClusterSnapshot()
     for event in (
         told(SourceName.ZOOKEEPER, Mode.MIGRATING, MIGRATION), told(SourceName.POLL, Mode.ZOOKEEPER),
     ):  # fmt: skip
         snapshot = kinds.take(snapshot, event)
-    again, other = ClusterSnapshot(), KindsTold()
+    again, other = ClusterSnapshot(), ClusterModeTracker()
     for event in kinds.to_events(snapshot):
         again = other.take(again, event)
     assert (again.mode, again.migration) == (Mode.MIGRATING, MIGRATION)
@@ -42,6 +42,6 @@ def test_another_one_is_brought_to_the_same() -> None:
 
 
 def test_an_event_that_says_nothing_of_the_kind_leaves_it() -> None:
-    kinds, snapshot = KindsTold(), ClusterSnapshot(mode=Mode.KRAFT)
+    kinds, snapshot = ClusterModeTracker(), ClusterSnapshot(mode=Mode.KRAFT)
     snapshot = kinds.take(snapshot, ClusterIdentified(Stamp(SourceName.POLL, 1.0), "id", None))
     assert (snapshot.cluster_id, snapshot.mode) == ("id", Mode.KRAFT)

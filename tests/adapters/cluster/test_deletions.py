@@ -2,14 +2,14 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui.adapters.cluster.deletions import Obstacles, obstacles
-from ktui.adapters.cluster.health import ALL_WELL
+from ktui.adapters.cluster.deletions import DeletionBlockers, find_deletion_blockers
+from ktui.adapters.cluster.health import ALL_HEALTHY
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui.adapters.cluster.partitions import Partition, table_of
+from ktui.adapters.cluster.partitions import Partition, build_table
 from ktui.adapters.cluster.topics import Topic, TopicMap
 
 REPLICAS = ((1, 2), (2, 3))
-TABLE = table_of(Partition(index, row[0], 0, row, row, (), 0) for index, row in enumerate(REPLICAS))
+TABLE = build_table(Partition(index, row[0], 0, row, row, (), 0) for index, row in enumerate(REPLICAS))
 MARKED = Topic("orders", None, False, TABLE, is_deleting=True)
 
 
@@ -22,24 +22,24 @@ def cluster(*up: int, **more: object) -> ClusterSnapshot:
 
 
 def test_holders_of_replicas_that_are_not_up_hold_it_up() -> None:
-    assert not obstacles(MARKED, cluster(1, 2, 3))
-    assert obstacles(MARKED, cluster(1, 4)) == Obstacles(brokers=(2, 3))
+    assert not find_deletion_blockers(MARKED, cluster(1, 2, 3))
+    assert find_deletion_blockers(MARKED, cluster(1, 4)) == DeletionBlockers(brokers=(2, 3))
 
 
 def test_moving_partitions_and_a_missing_controller_too() -> None:
     moving = replace(MARKED, moving=(1,))
-    assert obstacles(moving, cluster(1, 2, 3)) == Obstacles(moving=(1,))
-    assert obstacles(MARKED, cluster(1, 2, 3, has_no_controller=True)).has_no_controller
+    assert find_deletion_blockers(moving, cluster(1, 2, 3)) == DeletionBlockers(moving=(1,))
+    assert find_deletion_blockers(MARKED, cluster(1, 2, 3, has_no_controller=True)).has_no_controller
 
 
 def test_its_partitions_are_no_problem_of_the_cluster() -> None:
-    offline = replace(MARKED, table=table_of([Partition(0, -1, 0, (1, 2), (), (), 0)]))
-    assert offline.health is ALL_WELL
+    offline = replace(MARKED, table=build_table([Partition(0, -1, 0, (1, 2), (), (), 0)]))
+    assert offline.health is ALL_HEALTHY
     assert replace(offline, is_deleting=False).health.offline == 1
 
 
 def test_brokers_that_are_not_known_are_not_blamed() -> None:
-    assert not obstacles(MARKED, ClusterSnapshot())
+    assert not find_deletion_blockers(MARKED, ClusterSnapshot())
 
 
 def test_marked_topics_are_found_without_a_look_at_the_others() -> None:

@@ -5,14 +5,14 @@ import random
 import pytest
 
 from ktui.adapters.cluster.health import (
-    ALL_WELL,
-    Health,
+    ALL_HEALTHY,
     PartitionClass,
-    classify,
-    health_of,
-    troubles,
+    PartitionHealth,
+    classify_partition,
+    compute_health,
+    unhealthy_partitions,
 )
-from ktui.adapters.cluster.partitions import NO_LEADER, table_of
+from ktui.adapters.cluster.partitions import NO_LEADER, build_table
 from tests.adapters.cluster.clusters import partition, table
 
 
@@ -39,11 +39,11 @@ def test_each_partition_has_one_class_the_worst(
     min_isr: int | None,
     expected: PartitionClass,
 ) -> None:
-    assert classify(partition(0, leader, replicas=replicas, isr=isr), min_isr) is expected
+    assert classify_partition(partition(0, leader, replicas=replicas, isr=isr), min_isr) is expected
 
 
 def test_a_healthy_topic_shares_the_one_object() -> None:
-    assert health_of(table(100), 2) is ALL_WELL
+    assert compute_health(table(100), 2) is ALL_HEALTHY
 
 
 def test_counts_agree_with_the_classes_of_the_rows() -> None:
@@ -55,8 +55,8 @@ def test_counts_agree_with_the_classes_of_the_rows() -> None:
         partition(4, NO_LEADER, isr=(3,)),
         partition(5, isr=(1,)),
     ]
-    packed = table_of(rows)
-    assert health_of(packed, 2, moving=2) == Health(
+    packed = build_table(rows)
+    assert compute_health(packed, 2, moving=2) == PartitionHealth(
         offline=1,
         under_min_isr=2,
         at_min_isr=1,
@@ -65,19 +65,19 @@ def test_counts_agree_with_the_classes_of_the_rows() -> None:
         moving=2,
         troubled=4,
     )
-    assert [(index, str(which)) for index, which in troubles(packed, 2)] == [
+    assert [(index, str(which)) for index, which in unhealthy_partitions(packed, 2)] == [
         (2, "at-min-isr"), (3, "under-min-isr"), (4, "offline"), (5, "under-min-isr"),
     ]  # fmt: skip
 
 
 def test_short_isrs_are_not_judged_without_the_minimum() -> None:
-    health = health_of(table(3, isr=(1,)), None)
+    health = compute_health(table(3, isr=(1,)), None)
     assert (health.under_min_isr, health.at_min_isr, health.under_replicated, health.unjudged) == (0, 0, 3, 3)
     assert health.worst is PartitionClass.UNDER_REPLICATED
 
 
 def test_partitions_that_are_not_loaded_are_no_problem_and_are_counted() -> None:
-    health = health_of(table_of([partition(1)]), 2)
+    health = compute_health(build_table([partition(1)]), 2)
     assert health.not_loaded == 1
     assert health.worst is PartitionClass.OK
 
@@ -92,8 +92,8 @@ def test_the_short_way_counts_as_the_rows_do(seed: int) -> None:
         isr = replicas if chance.random() < 0.9 else replicas[:1]
         leader = replicas[0] if chance.random() < 0.9 else chance.choice([NO_LEADER, 3])
         rows.append(partition(index, leader, replicas=replicas, isr=isr))
-    health = health_of(table_of(rows), 2)
-    found = [classify(row, 2) for row in rows]
+    health = compute_health(build_table(rows), 2)
+    found = [classify_partition(row, 2) for row in rows]
     assert health.offline == found.count(PartitionClass.OFFLINE)
     assert health.under_min_isr == found.count(PartitionClass.UNDER_MIN_ISR)
     assert health.at_min_isr == found.count(PartitionClass.AT_MIN_ISR)

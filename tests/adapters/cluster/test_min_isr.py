@@ -12,18 +12,18 @@ from ktui.adapters.cluster.events import (
     TopicsReplaced,
     VersionsInferred,
 )
-from ktui.adapters.cluster.health import Health, PartitionClass
-from ktui.adapters.cluster.min_isr import is_strict
+from ktui.adapters.cluster.health import PartitionClass, PartitionHealth
+from ktui.adapters.cluster.min_isr import has_strict_min_isr
 from ktui.adapters.cluster.model import Controller
-from ktui.adapters.cluster.partitions import table_of
+from ktui.adapters.cluster.partitions import build_table
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.live.reducer import Reducer
-from ktui.tui.cli.cluster.status import verdict
-from ktui.tui.cli.cluster.status_json import problems_total, worst_first
-from ktui.tui.cli.exits import Exit
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.tui.cli.cluster.status import health_exit_code
+from ktui.tui.cli.cluster.status_json import count_unhealthy_partitions, unhealthy_partitions
+from ktui.tui.cli.exits import ExitCode
 from tests.adapters.cluster.clusters import broker, partition, stamp, state
 
-ONE_REPLICA = table_of([partition(0, replicas=(1,), isr=(1,))])
+ONE_REPLICA = build_table([partition(0, replicas=(1,), isr=(1,))])
 
 
 @pytest.mark.parametrize(
@@ -34,12 +34,12 @@ ONE_REPLICA = table_of([partition(0, replicas=(1,), isr=(1,))])
     ],
 )  # fmt: skip
 def test_releases(release: str | None, expected: bool) -> None:
-    assert is_strict(release) is expected
+    assert has_strict_min_isr(release) is expected
 
 
-def cluster(*releases: str) -> Reducer:
+def cluster(*releases: str) -> TimelineReducer:
     """One topic with one replica, of which the brokers ask for two; releases are learned last."""
-    reducer = Reducer()
+    reducer = TimelineReducer()
     brokers = range(1, 1 + len(releases))
     elected = ControllerChanged(stamp(), Controller(101, 1, "quorum"))
     reducer.apply([BrokersChanged(stamp(), [broker(each) for each in brokers]), elected])
@@ -52,17 +52,17 @@ def cluster(*releases: str) -> Reducer:
 @pytest.mark.parametrize("releases", [("3.6", "3.6", "3.6"), ("3.9", "3.6", "3.9")])
 def test_a_topic_that_refuses_every_write_is_a_problem(releases: tuple[str, ...]) -> None:
     snapshot = cluster(*releases).snapshot
-    assert snapshot.topics.health == Health(under_min_isr=1, troubled=1)
-    problems = [(topic.name, row.index, which) for topic, row, which in worst_first(snapshot)]
+    assert snapshot.topics.health == PartitionHealth(under_min_isr=1, troubled=1)
+    problems = [(topic.name, row.index, which) for topic, row, which in unhealthy_partitions(snapshot)]
     assert problems == [("a", 0, PartitionClass.UNDER_MIN_ISR)]
-    assert problems_total(snapshot) == 1
+    assert count_unhealthy_partitions(snapshot) == 1
     assert dict(snapshot.problem_since) == {}, "it was so before its brokers' release was known"
 
 
 def test_brokers_from_3_7_on_ask_for_no_more_than_there_are() -> None:
     snapshot = cluster("3.7", "3.7", "3.7").snapshot
     assert snapshot.topics.health.troubled == 0
-    assert not list(worst_first(snapshot))
+    assert not list(unhealthy_partitions(snapshot))
 
 
 def test_it_is_well_again_once_the_last_old_broker_was_upgraded() -> None:
@@ -83,5 +83,5 @@ def test_topics_told_later_are_judged_alike() -> None:
 
 
 def test_the_exit_code_says_that_nothing_can_be_written() -> None:
-    assert verdict(cluster("3.6", "3.6", "3.6").snapshot) is Exit.UNHEALTHY
-    assert verdict(cluster("3.7", "3.7", "3.7").snapshot) is Exit.DONE
+    assert health_exit_code(cluster("3.6", "3.6", "3.6").snapshot) is ExitCode.UNHEALTHY
+    assert health_exit_code(cluster("3.7", "3.7", "3.7").snapshot) is ExitCode.DONE

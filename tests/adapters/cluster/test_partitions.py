@@ -13,18 +13,18 @@ def test_a_table_gives_back_what_went_in_whatever_the_order() -> None:
     rows = [partition(i, i % 4, replicas=(i, i + 1), isr=(i,), epoch=i * 2) for i in range(50)]
     shuffled = rows[:]
     random.Random(1).shuffle(shuffled)
-    packed = p.table_of(shuffled)
-    assert p.count(packed) == 50
+    packed = p.build_table(shuffled)
+    assert p.count_partitions(packed) == 50
     assert list(p.partitions(packed)) == rows
 
 
 def test_an_index_that_was_not_told_is_not_loaded() -> None:
-    packed = p.table_of([partition(2)])
+    packed = p.build_table([partition(2)])
     assert [row.is_loaded for row in p.partitions(packed)] == [False, False, True]
 
 
 def test_an_empty_table_has_no_partitions() -> None:
-    assert p.count(b"") == 0
+    assert p.count_partitions(b"") == 0
     assert list(p.partitions(b"")) == []
     with pytest.raises(IndexError):
         p.partition_at(b"", 0)
@@ -43,10 +43,10 @@ def test_columns_are_views_of_int32() -> None:
 @pytest.mark.parametrize("times", [1, 100])
 def test_leaders_with_the_partitions_that_they_lead(times: int) -> None:
     """Of small topics and of large ones."""
-    packed = p.table_of(
+    packed = p.build_table(
         partition(index, leader) for index, leader in enumerate((2, 1, p.NO_LEADER, 2) * times)
     )
-    assert p.led_by(packed) == (
+    assert p.partitions_by_leader(packed) == (
         (2, tuple(index for index in range(4 * times) if index % 4 in {0, 3})),
         (1, tuple(range(1, 4 * times, 4))),
     )
@@ -59,9 +59,9 @@ def test_rows_that_differ_are_marked(rows: int) -> None:
     other[rows // 2] += 1 << 24
     last = array("i", range(rows))
     last[-1] = -1
-    marks = p.marked_where_differing(rows, (one, memoryview(other)), (one, last.tobytes()))
+    marks = p.difference_mask(rows, (one, memoryview(other)), (one, last.tobytes()))
     assert [bool(mark) for mark in marks] == [row in (rows // 2, rows - 1) for row in range(rows)]
-    assert p.marked_where_differing(rows, (one, one)) == bytes(rows)
+    assert p.difference_mask(rows, (one, one)) == bytes(rows)
 
 
 def test_what_changed_in_many_tables_is_what_changed_in_each() -> None:
@@ -72,11 +72,11 @@ def test_what_changed_in_many_tables_is_what_changed_in_each() -> None:
             partition(i, choose.choice((1, 2)), isr=choose.choice(((1, 2), (2,))), epoch=epoch)
             for i in range(9)
         ]
-        return p.table_of(rows)
+        return p.build_table(rows)
 
     pairs = [(some(3), some(4)) for _ in range(40)]
     pairs.append((pairs[0][0], pairs[0][0]))
-    assert p.changed_rows_of_many(pairs) == [p.changed_rows(*pair) for pair in pairs]
-    assert p.changed_rows_of_many([*pairs, (some(4), some(3))]) == [None] * 42
-    moved = p.table_of(partition(i, replicas=(1, 2, 3, 4), epoch=4) for i in range(9))
-    assert p.changed_rows_of_many([*pairs, (some(3), moved)]) == [None] * 42
+    assert p.changed_rows_batch(pairs) == [p.changed_rows(*pair) for pair in pairs]
+    assert p.changed_rows_batch([*pairs, (some(4), some(3))]) == [None] * 42
+    moved = p.build_table(partition(i, replicas=(1, 2, 3, 4), epoch=4) for i in range(9))
+    assert p.changed_rows_batch([*pairs, (some(3), moved)]) == [None] * 42

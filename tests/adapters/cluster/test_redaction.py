@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.cluster.events import SENSITIVE
-from ktui.adapters.cluster.redaction import is_sensitive, shown_value
+from ktui.adapters.cluster.redaction import is_sensitive, redact_value
 
 
 @pytest.mark.parametrize(
@@ -21,5 +21,5 @@ from ktui.adapters.cluster.redaction import is_sensitive, shown_value
 )
 def test_what_may_be_shown(resource_type: str, name: str, is_secret: bool) -> None:
     assert is_sensitive(resource_type, name) is is_secret
-    assert shown_value(resource_type, name, "v") == (SENSITIVE if is_secret else "v")
-    assert shown_value(resource_type, name, None) is None
+    assert redact_value(resource_type, name, "v") == (SENSITIVE if is_secret else "v")
+    assert redact_value(resource_type, name, None) is None

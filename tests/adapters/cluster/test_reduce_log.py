@@ -13,7 +13,7 @@ from ktui.adapters.cluster.events import (
     TopicsReplaced,
 )
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Controller
-from ktui.adapters.live.reducer import Reducer
+from ktui.adapters.live.reducer import TimelineReducer
 from tests.adapters.cluster.clusters import broker, stamp, state, table
 
 LOG = SourceName.METADATA_LOG
@@ -23,9 +23,9 @@ def names(snapshot: ClusterSnapshot) -> list[str]:
     return [topic.name for topic in snapshot.topics]
 
 
-def both(*names_: str) -> Reducer:
+def both(*names_: str) -> TimelineReducer:
     """Polling told first, the log afterwards."""
-    reducer = Reducer()
+    reducer = TimelineReducer()
     reducer.apply([TopicsReplaced(stamp(), [state("polled")], is_complete=True)])
     reducer.apply([TopicsReplaced(stamp(source=LOG), [state(name) for name in names_], is_complete=True)])
     return reducer
@@ -51,16 +51,16 @@ def test_a_stale_log_is_shown_until_brokers_have_been_asked_for_everything() -> 
 
 def test_a_log_that_is_read_again_in_vain_leaves_what_brokers_said() -> None:
     """They tell only what changed."""
-    reducer = Reducer()
+    reducer = TimelineReducer()
     reducer.apply([lost(), TopicsReplaced(stamp(), [state("polled")], is_complete=True)])
     reducer.apply([TopicsReplaced(stamp(source=LOG), [state("logged")], is_complete=True)])
     nothing_new = TopicsReplaced(stamp(), [], is_complete=True)
     assert names(reducer.apply([nothing_new])) == ["polled"]
-    assert names(Reducer.from_checkpoint(reducer.checkpoint()).apply([nothing_new])) == ["polled"]
+    assert names(TimelineReducer.from_checkpoint(reducer.checkpoint()).apply([nothing_new])) == ["polled"]
 
 
 def test_reassignments_that_were_polled_do_not_touch_what_the_log_says() -> None:
-    reducer = Reducer()
+    reducer = TimelineReducer()
     moving = replace(state("a", table(3)), moving=(1,))
     reducer.apply([TopicsReplaced(stamp(source=LOG), [moving], is_complete=True)])
     snapshot = reducer.apply([MovingChanged(stamp(), {"a": (0,)}), MovingChanged(stamp(), {})])
@@ -68,7 +68,7 @@ def test_reassignments_that_were_polled_do_not_touch_what_the_log_says() -> None
 
 
 def test_brokers_are_the_logs_with_the_address_and_the_silence_that_asking_tells() -> None:
-    reducer = Reducer()
+    reducer = TimelineReducer()
     inside = [
         replace(broker(node), host="inside", port=1, rack="r", state=state_)
         for node, state_ in (
@@ -100,7 +100,7 @@ def test_brokers_are_the_logs_with_the_address_and_the_silence_that_asking_tells
 
 
 def test_an_older_election_does_not_come_back() -> None:
-    reducer = Reducer()
+    reducer = TimelineReducer()
     for source, node, epoch in ((LOG, 101, 7), (SourceName.POLL, 102, 6)):
         reducer.apply([ControllerChanged(stamp(source=source), Controller(node, epoch, "quorum"))])
     assert reducer.snapshot.controller is not None

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.live.reducer import Reducer
+from ktui.adapters.live.reducer import TimelineReducer
 from tests.adapters.cluster.histories import history, picture
 
 REMEMBERED = {
@@ -16,11 +16,11 @@ FOLLOWS = {"_served"}
 
 
 def test_nothing_has_happened_to_a_reducer_that_recalls() -> None:
-    reducer = Reducer()
+    reducer = TimelineReducer()
     for batch in history(3):
         reducer.apply(batch)
     assert reducer.timeline.view.kept > 0
-    other = Reducer.from_checkpoint(reducer.checkpoint())
+    other = TimelineReducer.from_checkpoint(reducer.checkpoint())
     assert (other.timeline.view.kept, other.timeline.due) == (0, None)
     assert other.timeline.view.since == reducer.snapshot.taken_at
 
@@ -28,19 +28,21 @@ def test_nothing_has_happened_to_a_reducer_that_recalls() -> None:
 @pytest.mark.parametrize("seed", range(20))
 def test_another_reducer_goes_on_where_one_was(seed: int) -> None:
     batches = list(history(seed))
-    reducer = Reducer()
+    reducer = TimelineReducer()
     for batch in batches[: 10 + seed]:
         reducer.apply(batch)
-    other = Reducer.from_checkpoint(reducer.checkpoint())
+    other = TimelineReducer.from_checkpoint(reducer.checkpoint())
     assert picture(other.snapshot) == picture(reducer.snapshot)
     for batch in batches[10 + seed :]:
         assert picture(other.apply(batch)) == picture(reducer.apply(batch))
 
 
 def test_what_a_reducer_keeps_is_in_its_memory() -> None:
-    """A new field belongs into `Reducer.checkpoint` and `Reducer.from_checkpoint`, and then in this list."""
-    assert set(vars(Reducer())) == REMEMBERED | BEGUN_AGAIN | FOLLOWS
+    """A new field belongs into `TimelineReducer.checkpoint` and `TimelineReducer.from_checkpoint`, and then in this list."""
+    assert set(vars(TimelineReducer())) == REMEMBERED | BEGUN_AGAIN | FOLLOWS
 
 
 def test_a_reducer_that_knows_nothing() -> None:
-    assert picture(Reducer.from_checkpoint(Reducer().checkpoint()).snapshot) == picture(Reducer().snapshot)
+    assert picture(TimelineReducer.from_checkpoint(TimelineReducer().checkpoint()).snapshot) == picture(
+        TimelineReducer().snapshot
+    )

@@ -14,64 +14,72 @@ import pytest
 
 from ktui.adapters.cluster import replica_sets
 from ktui.adapters.cluster.replica_sets import (
-    EMPTY,
-    NOBODY,
-    NOT_TOLD,
-    all_preferred,
-    marked_where_among,
-    may_have_one_copy,
-    number_of,
-    numbers_in,
-    preferred_of,
-    replicas_of,
+    EMPTY_REPLICA_SET,
+    NO_PREFERRED_LEADER,
+    UNREPORTED_REPLICA_SET,
+    intern_replica_column,
+    intern_replicas,
+    lookup_replicas,
+    may_have_single_replica,
+    membership_mask,
+    preferred_leader_column,
+    preferred_leader_id,
 )
 
-TWINS = replicas_of(number_of((300, 300 + 256)))
+TWINS = lookup_replicas(intern_replicas((300, 300 + 256)))
 """Their ids end in the same byte; met before the numbers of brokers run out."""
 SETS = [(), (7,), (1, 2, 3), (3, 2, 1), (1025, 1), (1, 2, 3, 4), (70_000, 1), (-1,)]
 
 
 def test_a_set_has_one_number_and_a_number_one_set() -> None:
-    numbers = [number_of(each) for each in SETS]
+    numbers = [intern_replicas(each) for each in SETS]
     assert len(set(numbers)) == len(SETS)
-    assert [number_of(list(each)) for each in SETS] == numbers
-    assert [replicas_of(number) for number in numbers] == SETS
-    assert [preferred_of(number) for number in numbers] == [each[0] if each else NOBODY for each in SETS]
-    assert (number_of(()), number_of((-1,))) == (EMPTY, NOT_TOLD)
+    assert [intern_replicas(list(each)) for each in SETS] == numbers
+    assert [lookup_replicas(number) for number in numbers] == SETS
+    assert [preferred_leader_id(number) for number in numbers] == [
+        each[0] if each else NO_PREFERRED_LEADER for each in SETS
+    ]
+    assert (intern_replicas(()), intern_replicas((-1,))) == (EMPTY_REPLICA_SET, UNREPORTED_REPLICA_SET)
 
 
 @pytest.mark.parametrize("sets", [SETS, SETS[:5]])
 def test_preferred_leaders_come_as_a_column(sets: list[tuple[int, ...]]) -> None:
-    numbers = array("i", map(number_of, sets))
-    assert all_preferred(memoryview(numbers)) == array("i", map(preferred_of, numbers)).tobytes()
+    numbers = array("i", map(intern_replicas, sets))
+    assert (
+        preferred_leader_column(memoryview(numbers))
+        == array("i", map(preferred_leader_id, numbers)).tobytes()
+    )
 
 
 def test_a_column_is_made_of_equal_rows() -> None:
     sets = [tuple(random.Random(row).sample(range(900, 1_000), 3)) for row in range(500)]
     rows = b"".join(struct.pack(">5x3i2x", *each) for each in sets)
-    numbers = numbers_in(rows, 5, 19, 3)
-    assert numbers == array("i", map(number_of, sets)).tobytes()
+    numbers = intern_replica_column(rows, 5, 19, 3)
+    assert numbers == array("i", map(intern_replicas, sets)).tobytes()
 
 
 @pytest.mark.parametrize("sets", [[(1, 2, 3, 4)], [(2,), (2 + 256,)], [(70_000,)], [(-7,)]])
 def test_what_no_byte_can_tell_is_left_to_be_looked_up(sets: list[tuple[int, ...]]) -> None:
     rows = b"".join(struct.pack(f">{len(each)}i", *each) for each in sets)
-    assert numbers_in(rows, 0, 4 * len(sets[0]), len(sets[0])) is None
+    assert intern_replica_column(rows, 0, 4 * len(sets[0]), len(sets[0])) is None
 
 
 def test_there_may_be_more_brokers_than_a_byte_can_tell() -> None:
     many = [(broker, broker + 1) for broker in range(2_000, 2_600)]
-    numbers = [number_of(each) for each in many]
+    numbers = [intern_replicas(each) for each in many]
     assert len(set(numbers)) == len(many)
-    assert [replicas_of(number) for number in numbers] == many
-    assert all_preferred(memoryview(array("i", numbers))) == array("i", [each[0] for each in many]).tobytes()
+    assert [lookup_replicas(number) for number in numbers] == many
+    assert (
+        preferred_leader_column(memoryview(array("i", numbers)))
+        == array("i", [each[0] for each in many]).tobytes()
+    )
 
 
 def test_a_set_of_one_broker_is_not_overlooked() -> None:
-    several = [number_of(each) for each in SETS if 2 <= len(each) <= 3 and max(each) < 1_000]
-    assert not may_have_one_copy(memoryview(array("i", several)))
+    several = [intern_replicas(each) for each in SETS if 2 <= len(each) <= 3 and max(each) < 1_000]
+    assert not may_have_single_replica(memoryview(array("i", several)))
     for one in ((7,), (70_000,), (-1,)):
-        assert may_have_one_copy(memoryview(array("i", [*several, number_of(one)])))
+        assert may_have_single_replica(memoryview(array("i", [*several, intern_replicas(one)])))
 
 
 def test_threads_that_meet_a_set_at_once_give_it_one_number() -> None:
@@ -80,33 +88,33 @@ def test_threads_that_meet_a_set_at_once_give_it_one_number() -> None:
     sys.setswitchinterval(1e-6)
     try:
         with ThreadPoolExecutor(4) as threads:
-            told = list(threads.map(lambda _: [number_of(each) for each in met], range(4)))
+            told = list(threads.map(lambda _: [intern_replicas(each) for each in met], range(4)))
     finally:
         sys.setswitchinterval(interval)
     assert told == [told[0]] * 4
-    assert [replicas_of(number) for number in told[0]] == met
+    assert [lookup_replicas(number) for number in told[0]] == met
 
 
 def test_sets_with_some_brokers_are_marked_and_larger_ones_always() -> None:
-    column = array("i", map(number_of, SETS)).tobytes()
-    marks = marked_where_among(column, {1, 9})
+    column = array("i", map(intern_replicas, SETS)).tobytes()
+    marks = membership_mask(column, {1, 9})
     assert [bool(mark) for mark in marks] == [len(each) > 3 or 1 in each or 70_000 in each for each in SETS]
 
 
 def test_a_column_is_right_whatever_another_thread_adds_meanwhile() -> None:
     """It has its turn between any two lines."""
-    rows, number = struct.pack(">i", TWINS[0]) * 9, number_of(TWINS[:1])
+    rows, number = struct.pack(">i", TWINS[0]) * 9, intern_replicas(TWINS[:1])
     turns = random.Random(1)
 
     def add(frame: FrameType, event: str, argument: object) -> Any:
         if frame.f_code.co_filename == replica_sets.__file__ and not replica_sets._lock.locked():
-            number_of((turns.choice(TWINS), turns.randrange(100_000, 10**9)))
+            intern_replicas((turns.choice(TWINS), turns.randrange(100_000, 10**9)))
         return add
 
     before = sys.gettrace()
     sys.settrace(add)
     try:
-        told = [numbers_in(rows, 0, 4, 1) for _ in range(50)]
+        told = [intern_replica_column(rows, 0, 4, 1) for _ in range(50)]
     finally:
         sys.settrace(before)
     assert {number} >= {each for column in told for each in array("i", column or b"")}

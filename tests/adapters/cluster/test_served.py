@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
-from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, partition_at, table_of
+from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, build_table, partition_at
 from ktui.adapters.cluster.served import ServedTopics
 from ktui.adapters.cluster.topics import TopicMap
 from tests.adapters.cluster.clusters import partition, topic
@@ -30,7 +30,7 @@ def test_where_nobody_is_left_the_last_in_sync_stay_and_everything_is_offline():
 
 def test_an_unknown_leader_is_none_where_nobody_is_left_who_could_lead():
     rows = [partition(index, NOT_LOADED, isr=isr) for index, isr in enumerate([(1,), (1, 2), ()])]
-    told = TopicMap.of([replace(topic("orders"), table=table_of(rows))])
+    told = TopicMap.of([replace(topic("orders"), table=build_table(rows))])
     served = ServedTopics().follow(told, {1}).get("orders").table
     leaders = [partition_at(served, index).leader for index in range(3)]
     assert leaders == [NO_LEADER, NOT_LOADED, NOT_LOADED]

@@ -2,12 +2,12 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.cluster.topic_names import collision_fault, is_internal_name, name_fault
+from ktui.adapters.cluster.topic_names import is_internal_name, topic_collision_error, topic_name_error
 
 
 @pytest.mark.parametrize("name", ["a", "orders", "a.b_c-D9", "...", "._.", "x" * 249, "__mine"])
 def test_legal_names(name: str) -> None:
-    assert name_fault(name) is None
+    assert topic_name_error(name) is None
 
 
 @pytest.mark.parametrize(
@@ -24,7 +24,7 @@ def test_legal_names(name: str) -> None:
     ],
 )
 def test_illegal_names_say_why_in_printable_ascii(name: str, part: str) -> None:
-    fault = name_fault(name)
+    fault = topic_name_error(name)
     assert fault is not None
     assert part in fault
     assert fault.isascii()
@@ -32,17 +32,17 @@ def test_illegal_names_say_why_in_printable_ascii(name: str, part: str) -> None:
 
 
 def test_collision_is_found_in_both_directions() -> None:
-    assert collision_fault("a.b", ["x", "a_b"]) == (
+    assert topic_collision_error("a.b", ["x", "a_b"]) == (
         "a.b collides with existing topic a_b: Kafka's metric names treat '.' and '_' as the same."
     )
-    assert collision_fault("a_b", ["a.b"]) is not None
+    assert topic_collision_error("a_b", ["a.b"]) is not None
 
 
 @pytest.mark.parametrize(
     ("name", "others"), [("a.b", ["a.b"]), ("a-b", ["a_b"]), ("ab", ["a_b"]), ("a.b", [])]
 )
 def test_no_collision(name: str, others: list[str]) -> None:
-    assert collision_fault(name, others) is None
+    assert topic_collision_error(name, others) is None
 
 
 def test_only_the_known_set_is_internal_by_name() -> None:

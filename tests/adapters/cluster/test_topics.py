@@ -5,7 +5,7 @@ import random
 import pytest
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
-from ktui.adapters.cluster.topics import CHUNK, TopicMap
+from ktui.adapters.cluster.topics import CHUNK_SIZE, TopicMap
 from tests.adapters.cluster.clusters import topic
 
 
@@ -37,7 +37,7 @@ def test_topics_are_found_by_name_and_by_number() -> None:
 
 
 def test_a_change_shares_every_chunk_that_it_does_not_touch() -> None:
-    before = many(10 * CHUNK)
+    before = many(10 * CHUNK_SIZE)
     after = before.updated([topic("t000001", 9)], ["t000002"])
     assert len(after) == len(before) - 1
     assert [new is old for new, old in zip(after.chunks, before.chunks, strict=True)] == [False] + [True] * 9
@@ -59,7 +59,7 @@ def test_any_sequence_of_changes_equals_a_plain_dict(seed: int) -> None:
         assert [t.name for t in topics] == sorted(plain)
         assert all(topics.get(name) is t for name, t in plain.items())
         assert topics.partition_count == sum(t.partition_count for t in plain.values())
-        assert max((len(chunk.topics) for chunk in topics.chunks), default=0) <= 2 * CHUNK
+        assert max((len(chunk.topics) for chunk in topics.chunks), default=0) <= 2 * CHUNK_SIZE
 
 
 def test_shares_count_leaders_replicas_and_in_sync_of_each_broker() -> None:

@@ -6,8 +6,8 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.events import TopicsReplaced, TopicState
-from ktui.adapters.cluster.partitions import Partition, partitions, rows_in, table_of
-from ktui.adapters.cluster.topics import CHUNK, Topic, TopicMap, TopicSettings
+from ktui.adapters.cluster.partitions import Partition, build_table, partitions, unpack_changed_rows
+from ktui.adapters.cluster.topics import CHUNK_SIZE, Topic, TopicMap, TopicSettings
 from ktui.adapters.cluster.topics_of_source import SourceTopics
 from tests.adapters.cluster.clusters import partition, stamp, state
 
@@ -15,16 +15,16 @@ from tests.adapters.cluster.clusters import partition, stamp, state
 def test_offline_replicas_alone_make_another_topic_with_the_same_health() -> None:
     rows = [partition(0), partition(1, isr=(1, 2))]
     view = SourceTopics()
-    view.take(TopicsReplaced(stamp(), [state("a", table_of(rows))]), {}, {})
+    view.take(TopicsReplaced(stamp(), [state("a", build_table(rows))]), {}, {})
     before = view.topics.get("a")
-    offline = table_of(replace(row, offline=(3,)) for row in rows)
+    offline = build_table(replace(row, offline=(3,)) for row in rows)
     ((held, fresh, _),) = view.take(TopicsReplaced(stamp(), [state("a", offline)]), {}, {})
     assert held is before
     assert isinstance(fresh, Topic)
     assert fresh.health is held.health
     assert [row.offline for row in partitions(fresh.table)] == [(3,), (3,)]
     assert (fresh.name, fresh.id, fresh.settings) == (held.name, held.id, held.settings)
-    shrunk = table_of([partition(0, isr=(1,)), partition(1, isr=(1, 2))])
+    shrunk = build_table([partition(0, isr=(1,)), partition(1, isr=(1, 2))])
     ((_, fresh, _),) = view.take(TopicsReplaced(stamp(), [state("a", shrunk)]), {}, {})
     assert fresh is not None
     assert fresh.health.under_replicated == 2
@@ -34,7 +34,7 @@ def test_offline_replicas_alone_make_another_topic_with_the_same_health() -> Non
 def test_what_is_counted_on_is_what_counting_anew_gives(seed: int) -> None:
     """Tables change at random; health, shares and places are those of topics that were made from nothing."""
     rng = random.Random(seed)
-    names = [f"topic-{number:04}" for number in range(CHUNK + 40)]
+    names = [f"topic-{number:04}" for number in range(CHUNK_SIZE + 40)]
     states = {name: random_state(rng, name, rng.choice((1, 3, 70))) for name in names}
     view = SourceTopics()
     settings = {name: TopicSettings(min_isr=rng.choice((1, 2, 3))) for name in names}
@@ -60,7 +60,9 @@ def test_what_is_counted_on_is_what_counting_anew_gives(seed: int) -> None:
             if rows is not None:
                 assert old is not None
                 assert new is not None
-                assert [row[0] for row in rows_in(rows)] == plainly_differing(old.table, new.table)
+                assert [row[0] for row in unpack_changed_rows(rows)] == plainly_differing(
+                    old.table, new.table
+                )
 
 
 def plainly_differing(one: bytes, other: bytes) -> list[int]:
@@ -69,7 +71,7 @@ def plainly_differing(one: bytes, other: bytes) -> list[int]:
 
 
 def random_state(rng: random.Random, name: str, count: int) -> TopicState:
-    return state(name, table_of(random_partition(rng, index) for index in range(count)))
+    return state(name, build_table(random_partition(rng, index) for index in range(count)))
 
 
 def random_partition(rng: random.Random, index: int) -> Partition:
@@ -89,4 +91,4 @@ def changed_state(rng: random.Random, held: TopicState) -> TopicState:
         rows[0] = random_partition(rng, 0)
     if rng.random() < 0.1:
         rows.append(random_partition(rng, len(rows)))
-    return replace(held, table=table_of(rows))
+    return replace(held, table=build_table(rows))

@@ -3,12 +3,12 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.common.exact_json import (
-    FieldTwice,
-    each_once,
-    exact_text,
-    last_of_each,
+    DuplicateFieldError,
+    dump_exact_json,
     parse_json,
-    restored,
+    parse_json_last_wins,
+    reject_duplicate_fields,
+    restore_unchanged,
 )
 
 
@@ -16,7 +16,7 @@ from ktui.adapters.common.exact_json import (
     "text", ['{"a":1.10,"b":[12345678901234567.89,1e400,-0.0,12345678901234567890]}', '"ü\\n"']
 )
 def test_digits_stay_as_they_are_written(text: str) -> None:
-    assert exact_text(parse_json(text)) == text
+    assert dump_exact_json(parse_json(text)) == text
 
 
 class Name(str):
@@ -33,12 +33,12 @@ class Name(str):
 
 
 def test_a_field_that_is_there_twice_is_found_without_comparing_each_with_all() -> None:
-    with pytest.raises(FieldTwice, match='the field "b" appears twice'):
+    with pytest.raises(DuplicateFieldError, match='the field "b" appears twice'):
         parse_json('{"a":0,"b":0,"b":1}')
-    assert last_of_each('{"a":1,"a":2}') == {"a": 2}
+    assert parse_json_last_wins('{"a":1,"a":2}') == {"a": 2}
     names = [Name(f"f{number}") for number in range(1_000)]
-    with pytest.raises(FieldTwice, match='the field "f999" appears twice'):
-        each_once([(name, 0) for name in (*names, Name("f999"))])
+    with pytest.raises(DuplicateFieldError, match='the field "f999" appears twice'):
+        reject_duplicate_fields([(name, 0) for name in (*names, Name("f999"))])
     assert Name.compared < 10 * len(names)
 
 
@@ -60,5 +60,5 @@ def test_a_field_that_is_there_twice_is_found_without_comparing_each_with_all() 
 def test_what_was_not_changed_is_as_before(given: str, original: str, made: str | None) -> None:
     """None: nothing was changed, though jq wrote it in its own way."""
     before = parse_json(original)
-    found = restored(parse_json(given), before)
-    assert found is before if made is None else exact_text(found) == made
+    found = restore_unchanged(parse_json(given), before)
+    assert found is before if made is None else dump_exact_json(found) == made

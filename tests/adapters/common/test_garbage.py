@@ -6,27 +6,32 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui.adapters.common.garbage import MANY, collect_in_short_steps, keep_what_is_loaded, kept
+from ktui.adapters.common.garbage import (
+    MIN_OBJECTS_TO_FREEZE,
+    collect_with_short_pauses,
+    freeze_allocations,
+    freeze_loaded_objects,
+)
 
 
 def test_what_much_work_makes_is_left_out_of_collections_which_go_on_afterwards() -> None:
     before = gc.get_freeze_count()
-    with kept(MANY):
+    with freeze_allocations(MIN_OBJECTS_TO_FREEZE):
         assert not gc.isenabled()
-        made = [[number] for number in range(MANY)]
+        made = [[number] for number in range(MIN_OBJECTS_TO_FREEZE)]
     assert gc.isenabled()
     assert gc.get_freeze_count() >= before + len(made)
 
 
 def test_little_work_changes_nothing() -> None:
-    with kept(MANY - 1):
+    with freeze_allocations(MIN_OBJECTS_TO_FREEZE - 1):
         assert gc.isenabled()
 
 
-@pytest.mark.parametrize(("objects", "are_kept"), [(10, False), (2 * MANY, True)])
+@pytest.mark.parametrize(("objects", "are_kept"), [(10, False), (2 * MIN_OBJECTS_TO_FREEZE, True)])
 def test_how_much_was_made_may_turn_out(objects: int, are_kept: bool) -> None:
     before = gc.get_freeze_count()
-    with kept():
+    with freeze_allocations():
         assert not gc.isenabled()
         made = [[number] for number in range(objects)]
     assert (gc.isenabled(), gc.get_freeze_count() >= before + len(made)) == (True, are_kept)
@@ -37,8 +42,8 @@ def short_steps() -> Iterator[None]:
     """As in the console, where what is loaded is not looked through."""
     before = gc.get_threshold()
     gc.collect()
-    collect_in_short_steps()
-    keep_what_is_loaded()
+    collect_with_short_pauses()
+    freeze_loaded_objects()
     gc.collect()
     yield
     gc.set_threshold(*before)

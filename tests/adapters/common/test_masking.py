@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from ktui.adapters.common.decoded_text import NULL, Reading, RecordPart, TextForm
+from ktui.adapters.common.decoded_text import NULL, DecodedText, RecordPart, TextForm
 from ktui.adapters.common.masking import MaskRule, Masks
 
 
@@ -12,7 +12,7 @@ def masked(
     rules: list[MaskRule], text: str, topic: str = "payments", part: RecordPart = RecordPart.VALUE
 ) -> str:
     form = TextForm.JSON if text[:1] in "{[" else TextForm.TEXT
-    return Masks(rules).apply(Reading(text, form), topic, part).text
+    return Masks(rules).apply(DecodedText(text, form), topic, part).text
 
 
 @pytest.mark.parametrize(
@@ -61,11 +61,11 @@ def test_masked_is_what_had_something_to_hide() -> None:
         ('{"card": {}, "id": 1}', False),
         ('{"card": {"number": 1}, "card": {}}', True),
     ):
-        reading = masks.apply(Reading(text, TextForm.JSON), "payments", RecordPart.VALUE)
+        reading = masks.apply(DecodedText(text, TextForm.JSON), "payments", RecordPart.VALUE)
         assert (reading.is_masked, reading.shows_bytes) == (is_masked, not is_masked)
         assert is_masked or reading.text == text
         assert "1}" not in reading.text or not is_masked
-    by_schema = masks.apply(Reading('{"id":1}', TextForm.PROTOBUF), "payments", RecordPart.VALUE)
+    by_schema = masks.apply(DecodedText('{"id":1}', TextForm.PROTOBUF), "payments", RecordPart.VALUE)
     assert (by_schema.is_masked, by_schema.shows_bytes) == (False, False)
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.text_files import is_utf_16, read_text, text_of
+from ktui.adapters.common.text_files import decode_text_file, is_utf_16, read_text
 
 LETTERS = 'ab=" {}\tü€😀\n'
 
@@ -21,8 +21,8 @@ def test_a_text_is_the_same_however_it_was_saved() -> None:
         text = "x" + "".join(chance.choices(LETTERS, k=chance.randrange(40)))
         saved = text.replace("\n", chance.choice(("\n", "\r\n", "\r")))
         encoding = chance.choice(("utf-8", "utf-8-sig", "utf-16"))
-        assert text_of(saved.encode(encoding), "f") == text, (encoding, saved)
-        assert text_of(codecs.BOM_UTF16_BE + saved.encode("utf-16-be"), "f") == text
+        assert decode_text_file(saved.encode(encoding), "f") == text, (encoding, saved)
+        assert decode_text_file(codecs.BOM_UTF16_BE + saved.encode("utf-16-be"), "f") == text
 
 
 @pytest.mark.parametrize(
@@ -37,12 +37,12 @@ def test_a_text_is_the_same_however_it_was_saved() -> None:
 )
 def test_what_cannot_be_read_is_told_with_its_cause(data: bytes, sentence: str) -> None:
     with pytest.raises(ConfigError) as told:
-        text_of(data, "f")
+        decode_text_file(data, "f")
     assert str(told.value) == sentence
 
 
 def test_another_encoding_stands_in_where_it_is_named() -> None:
-    assert text_of("grün".encode("latin-1"), "f", otherwise="latin-1") == "grün"
+    assert decode_text_file("grün".encode("latin-1"), "f", otherwise="latin-1") == "grün"
 
 
 def test_a_beginning_tells_utf_16() -> None:

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from ktui.adapters.common import yield_to_screen
-from ktui.adapters.common.yield_to_screen import LEAST_S, MOST_S, ScreenPriority
+from ktui.adapters.common.yield_to_screen import MAX_PAUSE_S, MIN_RUN_S, ScreenPriority
 from tests.support.patience import PATIENCE_S
 
 
@@ -33,13 +33,13 @@ def test_a_screen_that_is_never_done_leaves_the_others_a_part_of_the_time(
     way = ScreenPriority()
     way.is_taken = True
     waited = list[float]()
-    clock = itertools.count(0.0, LEAST_S / 4)
+    clock = itertools.count(0.0, MIN_RUN_S / 4)
     monkeypatch.setattr(
         yield_to_screen, "time", SimpleNamespace(monotonic=lambda: next(clock), sleep=waited.append)
     )
     way.wait()
     first = len(waited)
-    assert first * LEAST_S / 4 >= MOST_S - LEAST_S
+    assert first * MIN_RUN_S / 4 >= MAX_PAUSE_S - MIN_RUN_S
     way.wait()
     assert len(waited) == first, "the others have their part"
     for _ in range(4):

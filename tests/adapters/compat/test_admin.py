@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.common.errors import AuthorizationError
 from tests.adapters.client.fake_cluster import FakeCluster
 from tests.adapters.compat.test_routing import released
@@ -37,7 +37,7 @@ async def test_retried_stops_at_an_error_that_is_not_retriable() -> None:
     codes = [ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.TOPIC_AUTHORIZATION_FAILED]
 
     async def fail() -> None:
-        raise refusal(codes.pop(0))
+        raise error_for_code(codes.pop(0))
 
     with pytest.raises(AuthorizationError):
         await released("dead_letters.logs").retried(ask=fail, within_s=PATIENCE_S)

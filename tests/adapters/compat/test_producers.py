@@ -13,7 +13,7 @@ import pytest
 from aiokafka.record.default_records import DefaultRecordBatch
 
 from ktui.adapters.changes.operation import ApplyContext
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link, VersionRange
@@ -85,7 +85,7 @@ async def test_record_writer_writes_over_the_callers_connections_with_metadata_7
 
 async def test_batch_writer_commits_aborts_and_raises() -> None:
     logs = with_letters(FakeAdmin(), 0)
-    context = ApplyContext(logs.admin, Patience(), 5, lambda _: None)
+    context = ApplyContext(logs.admin, WaitPolicy(), 5, lambda _: None)
     writer = released("changes.dead_letters.writer").BatchWriter(context, logs.admin.topics, "id")
     for value, end in ((b"kept", writer.commit), (b"dropped", writer.abort)):
         written = await writer.write([SimpleNamespace(topic="orders", partition=1, record=NewRecord(value))])

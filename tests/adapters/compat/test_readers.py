@@ -14,12 +14,12 @@ from ktui.adapters.client.requests.fetch import FetchedTopic
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
-from ktui.adapters.records.reading.placing import place
-from ktui.adapters.records.reading.record_buffer import Handover
+from ktui.adapters.records.reading.placing import assign_start_offsets
+from ktui.adapters.records.reading.record_buffer import RecordQueue
 from ktui.adapters.records.reading.run import TailContext
-from ktui.adapters.records.reading.start import lookup_of
+from ktui.adapters.records.reading.start import create_topic_lookup
 from ktui.adapters.records.tail_spec import Isolation, TailSpec
-from ktui.adapters.records.tail_start import Back
+from ktui.adapters.records.tail_start import LastRecords
 from tests.support.clusters.log_cluster import NOW_MS, LogCluster
 
 
@@ -65,15 +65,15 @@ async def test_first_records(cluster: LogCluster) -> None:
 
 
 async def test_around_and_reach_back(cluster: LogCluster) -> None:
-    lookup, (_, topic) = lookup_of(cluster.pool, cluster, "t"), link_and_topic(cluster)
+    lookup, (_, topic) = create_topic_lookup(cluster.pool, cluster, "t"), link_and_topic(cluster)
     around = released("records.reading.around").Around(
         cluster.pool, lookup, topic, 1, Isolation.READ_COMMITTED
     )
     assert [record.key for record in await around.look(3, before=5, after=5)] == [b"a", b"b"]
     assert [record.key for record in await around.before(1, 0, 5, 1)] == [b"b"]
-    run = TailContext(TailSpec("t", Back(2)), Handover())
+    run = TailContext(TailSpec("t", LastRecords(2)), RecordQueue())
     run.topic_id, run.cursors = topic.id, {index: PartitionCursor(index, leader=1) for index in range(2)}
-    await place(run, lookup)
+    await assign_start_offsets(run, lookup)
     await released("records.reading.reaching").reach_back(run, cluster.pool, lookup)
     assert run.cursors[1].position == 2
 

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.connectors.answers import connector_in
+from ktui.adapters.connectors.answers import parse_connector
 
 
 @pytest.mark.parametrize(
@@ -21,5 +21,5 @@ def test_which_topics_a_prefix_stands_for(kind: str, written: str, other: str) -
         "connector": {"state": "RUNNING", "worker_id": "w:8083"},
         "tasks": [],
     }
-    connector = connector_in(info, status, frozenset(), "http://w:8083")
+    connector = parse_connector(info, status, frozenset(), "http://w:8083")
     assert (connector.uses_topic(written), connector.uses_topic(other)) == (True, False)

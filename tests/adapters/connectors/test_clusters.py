@@ -13,10 +13,16 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError, NoResponseError, RequestError
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.connectors import clusters
-from ktui.adapters.connectors.clusters import ask_all, worker_at, worker_for_new, worker_with, workers_of
-from ktui.adapters.connectors.model import Connector, ConnectorsView
-from ktui.adapters.connectors.problems import are_known
-from ktui.adapters.connectors.watch import ConnectorWatches, Pairs, joined
+from ktui.adapters.connectors.clusters import (
+    choose_worker_for_create,
+    create_workers,
+    find_connector_worker,
+    list_all_connectors,
+    worker_at,
+)
+from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
+from ktui.adapters.connectors.problems import are_connectors_known
+from ktui.adapters.connectors.watch import ConnectorPollerGroup, WorkerGrouping, merge_connector_snapshots
 from tests.adapters.connectors.stub_worker import StubWorker
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
@@ -39,7 +45,7 @@ def target(*stubs: StubWorker, timeout_s: float = 10) -> ConnectionConfig:
 
 
 async def test_all_are_asked_and_each_connector_says_where_it_is(two: tuple[StubWorker, StubWorker]) -> None:
-    told = await ask_all(workers_of(target(*two)))
+    told = await list_all_connectors(create_workers(target(*two)))
     assert {(each.name, each.connect) for each in told.connectors} == {
         ("a", two[0].url), ("both", two[0].url), ("b", two[1].url), ("both", two[1].url),
     }  # fmt: skip
@@ -53,20 +59,20 @@ async def test_two_workers_of_one_cluster_tell_of_each_connector_once(
     two: tuple[StubWorker, StubWorker],
 ) -> None:
     with pytest.raises(ConfigError, match="Several Connect clusters are configured"):
-        await worker_for_new(workers_of(target(*two)))
+        await choose_worker_for_create(create_workers(target(*two)))
     two[1].connectors = two[0].connectors
-    workers = workers_of(target(*two))
-    assert await worker_for_new(workers) is workers[0]
-    assert [each.name for each in (await ask_all(workers)).connectors] == ["a", "both"]
-    assert (await worker_with(workers, "both")).url == two[0].url
-    views = [ConnectorsView(await worker.connectors()) for worker in workers]
-    assert [each.key for each in joined(views).connectors or ()] == ["a", "both"]
+    workers = create_workers(target(*two))
+    assert await choose_worker_for_create(workers) is workers[0]
+    assert [each.name for each in (await list_all_connectors(workers)).connectors] == ["a", "both"]
+    assert (await find_connector_worker(workers, "both")).url == two[0].url
+    views = [ConnectorsSnapshot(await worker.connectors()) for worker in workers]
+    assert [each.key for each in merge_connector_snapshots(views).connectors or ()] == ["a", "both"]
 
 
-def told_by(url: str, reason: str | None = None, **places: str) -> ConnectorsView:
+def told_by(url: str, reason: str | None = None, **places: str) -> ConnectorsSnapshot:
     """Connectors by name, with the worker that each is on."""
     found = (Connector(name, "sink", "RUNNING", worker, connect=url) for name, worker in places.items())
-    return ConnectorsView(tuple(found), reason)
+    return ConnectorsSnapshot(tuple(found), reason)
 
 
 @pytest.mark.parametrize(
@@ -78,38 +84,42 @@ def told_by(url: str, reason: str | None = None, **places: str) -> ConnectorsVie
     ],
     ids=["its connectors went to the other", "nothing is where it was", "it tells of a new one first"],
 )
-def test_two_workers_of_one_cluster_stay_one_while_they_tell_different_things(first: ConnectorsView) -> None:
-    pairs = Pairs()
-    joined([told_by("a", s="a", t="b"), told_by("b", s="a", t="b")], pairs)
-    now = joined([first, told_by("b", s="b", t="b")], pairs)
+def test_two_workers_of_one_cluster_stay_one_while_they_tell_different_things(
+    first: ConnectorsSnapshot,
+) -> None:
+    pairs = WorkerGrouping()
+    merge_connector_snapshots([told_by("a", s="a", t="b"), told_by("b", s="a", t="b")], pairs)
+    now = merge_connector_snapshots([first, told_by("b", s="b", t="b")], pairs)
     newest = "b" if first.reason else "a"
     assert {each.connect for each in now.connectors or ()} == {newest}
     assert [each.key for each in now.connectors or ()][:2] == ["s", "t"]
     assert now.reason == first.reason
-    assert are_known(now)
-    assert not are_known(joined([told_by("a", "a is silent", s="a"), told_by("b", t="b")]))
+    assert are_connectors_known(now)
+    assert not are_connectors_known(
+        merge_connector_snapshots([told_by("a", "a is silent", s="a"), told_by("b", t="b")])
+    )
 
 
 def test_two_that_answer_and_share_nothing_are_two_clusters() -> None:
-    pairs = Pairs()
-    joined([told_by("a", s="w"), told_by("b", s="w")], pairs)
-    now = joined([told_by("a", s="w"), told_by("b", s="v", t="v")], pairs)
+    pairs = WorkerGrouping()
+    merge_connector_snapshots([told_by("a", s="w"), told_by("b", s="w")], pairs)
+    now = merge_connector_snapshots([told_by("a", s="w"), told_by("b", s="v", t="v")], pairs)
     assert [each.key for each in now.connectors or ()] == ["s at a", "s at b", "t"]
 
 
 async def test_one_that_hangs_holds_up_no_other(
     two: tuple[StubWorker, StubWorker], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(clusters, "LATE_S", 0.1)
+    monkeypatch.setattr(clusters, "STRAGGLER_TIMEOUT_S", 0.1)
     one, other = two
     other.goes_on.clear()
     began = time.monotonic()
-    told = await ask_all(workers_of(target(*two)))
+    told = await list_all_connectors(create_workers(target(*two)))
     assert time.monotonic() - began < 5
     assert [each.name for each in told.connectors] == ["a", "both"]
     assert told.reason == f"{other.url} did not respond within 0.1 s of the first worker's response"
     notes: list[str] = []
-    assert (await worker_with(workers_of(target(*two)), "a", notes.append)).url == one.url
+    assert (await find_connector_worker(create_workers(target(*two)), "a", notes.append)).url == one.url
     assert [note.partition(": ")[0] for note in notes] == [
         f"cannot check whether {other.url} also has a connector named a"
     ]
@@ -118,36 +128,36 @@ async def test_one_that_hangs_holds_up_no_other(
 async def test_one_that_refuses_at_once_does_not_hurry_the_others(
     two: tuple[StubWorker, StubWorker], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(clusters, "LATE_S", 0)
+    monkeypatch.setattr(clusters, "STRAGGLER_TIMEOUT_S", 0)
     two[0].refuses["GET"] = (409, "")
-    asking = asyncio.create_task(ask_all(workers_of(target(*two))))
+    asking = asyncio.create_task(list_all_connectors(create_workers(target(*two))))
     assert len((await asking).connectors) == 2
     two[1].refuses["GET"] = (500, {"message": "forward"})
     with pytest.raises(RequestError, match="rebalancing"):
-        await ask_all(workers_of(target(*two)))
+        await list_all_connectors(create_workers(target(*two)))
 
 
 async def test_a_connector_is_found_where_it_is(two: tuple[StubWorker, StubWorker]) -> None:
-    workers = workers_of(target(*two))
+    workers = create_workers(target(*two))
     notes: list[str] = []
-    found = await worker_with(workers, "b", notes.append)
+    found = await find_connector_worker(workers, "b", notes.append)
     assert not notes
     assert (found.url, found.words) == (two[1].url, ("--kafka-connect", two[1].url))
     with pytest.raises(RequestError, match=r"Connector both exists at .* and at .*\. Choose one with"):
-        await worker_with(workers, "both")
+        await find_connector_worker(workers, "both")
     with pytest.raises(RequestError, match=r"There is no connector nope at .* or "):
-        await worker_with(workers, "nope")
+        await find_connector_worker(workers, "nope")
     two[0].refuses["GET"] = (500, {"message": "forward"})
     with pytest.raises(NoResponseError, match="the leader worker"):
-        await worker_with(workers, "nope")
+        await find_connector_worker(workers, "nope")
 
 
 async def test_on_the_screen_one_that_hangs_holds_up_no_other(two: tuple[StubWorker, StubWorker]) -> None:
     two[0].goes_on.clear()
-    views: asyncio.Queue[ConnectorsView] = asyncio.Queue()
-    watches = ConnectorWatches(workers_of(target(*two, timeout_s=0.5)), views.put_nowait)
+    views: asyncio.Queue[ConnectorsSnapshot] = asyncio.Queue()
+    watches = ConnectorPollerGroup(create_workers(target(*two, timeout_s=0.5)), views.put_nowait)
     watching = asyncio.create_task(watches.run())
-    seen: list[ConnectorsView] = []
+    seen: list[ConnectorsSnapshot] = []
     while not seen or seen[-1].reason is None:
         seen.append(await asyncio.wait_for(views.get(), 10))
     watching.cancel()

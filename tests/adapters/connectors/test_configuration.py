@@ -8,20 +8,20 @@ import pytest
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.connectors.configuration import Configuration, Values
+from ktui.adapters.connectors.configuration import ConfigSecrets, ConnectorConfig
 
 URL = "jdbc:pg://me:hunter2@db/x?user=a&password=hunter3"
 
 
-def values(**texts: str) -> Values:
+def values(**texts: str) -> ConfigSecrets:
     return {name.replace("_", "."): Secret(text) for name, text in texts.items()}
 
 
-NOW = Configuration(values(db_password="hunter2", url=URL, pin="1234", topics="a"), declared={"pin"})
-REPEATED = Configuration(values(db_password="hunter2", command="load --as me/hunter2 --all"))
+NOW = ConnectorConfig(values(db_password="hunter2", url=URL, pin="1234", topics="a"), declared={"pin"})
+REPEATED = ConnectorConfig(values(db_password="hunter2", command="load --as me/hunter2 --all"))
 
 
-def revealed(found: Values) -> Mapping[str, str]:
+def revealed(found: ConfigSecrets) -> Mapping[str, str]:
     return {name: value.reveal() for name, value in found.items()}
 
 

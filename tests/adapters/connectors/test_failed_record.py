@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.connectors.failed_record import named_in
+from ktui.adapters.connectors.failed_record import location_from_trace
 
 
 @pytest.mark.parametrize(
@@ -18,9 +18,13 @@ from ktui.adapters.connectors.failed_record import named_in
     ],
 )
 def test_the_place_that_a_trace_names(words: str) -> None:
-    assert named_in(f"a.b.ConnectException: outer\nCaused by: a.b.C: {words}\n\tat x") == ("orders.v2", 3, 42)
+    assert location_from_trace(f"a.b.ConnectException: outer\nCaused by: a.b.C: {words}\n\tat x") == (
+        "orders.v2",
+        3,
+        42,
+    )
 
 
 def test_most_traces_name_none() -> None:
-    assert named_in("a.b.ConnectException: Tolerance exceeded in error handler") is None
-    assert named_in(None) is None
+    assert location_from_trace("a.b.ConnectException: Tolerance exceeded in error handler") is None
+    assert location_from_trace(None) is None

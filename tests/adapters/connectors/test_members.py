@@ -7,14 +7,14 @@ from typing import Any, cast
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.connectors.members import ConnectMembers
-from ktui.adapters.connectors.model import Connector, Task
-from ktui.adapters.timeline.connector_steps import ConnectorsTold
+from ktui.adapters.connectors.model import Connector, ConnectorTask
+from ktui.adapters.timeline.connector_steps import ConnectorChangeDetector
 from tests.adapters.changes.answering_link import AnsweringLink
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.connectors.connect_group import connect_group
 
 SNAPSHOT = ClusterSnapshot(brokers=(Broker(1, "h", 1, None, BrokerState.UP),))
-TASKS = (Task(0, "RUNNING", "one:8083"), Task(1, "RUNNING", "two:8083"))
+TASKS = (ConnectorTask(0, "RUNNING", "one:8083"), ConnectorTask(1, "RUNNING", "two:8083"))
 FOUND = (
     Connector("a", "sink", "RUNNING", "one:8083", TASKS, connect="http://one:8083"),
     Connector("b", "sink", "PAUSED", "two:8083", connect="http://one:8083"),
@@ -68,7 +68,7 @@ async def test_nothing_is_said_by_a_group_of_other_workers_or_by_none() -> None:
 
 
 async def test_a_worker_that_is_gone_is_an_event_until_another_takes_over() -> None:
-    pool, told = Pool(), ConnectorsTold()
+    pool, told = Pool(), ConnectorChangeDetector()
     pool.broker.answers |= connect_group("one:8083")
     assert list(told.update(FOUND)) == []
     (step,) = told.update(await members_of(pool).mark_departed_workers(FOUND))

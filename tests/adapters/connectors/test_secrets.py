@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from ktui.adapters.connectors.secrets import has_stars_for_secrets, hidden, without_logins
+from ktui.adapters.connectors.secrets import has_masked_credentials, mask_config, mask_credentials
 
 
 @pytest.mark.parametrize(
@@ -28,8 +28,8 @@ from ktui.adapters.connectors.secrets import has_stars_for_secrets, hidden, with
     ],
 )
 def test_secrets_in_a_text_are_hidden(text: str, shown: str) -> None:
-    assert without_logins(text) == shown
-    assert has_stars_for_secrets(shown)
+    assert mask_credentials(text) == shown
+    assert has_masked_credentials(shown)
 
 
 @pytest.mark.parametrize(
@@ -44,12 +44,12 @@ def test_secrets_in_a_text_are_hidden(text: str, shown: str) -> None:
     ],
 )
 def test_what_is_no_secret_stays(text: str) -> None:
-    assert without_logins(text) == text
+    assert mask_credentials(text) == text
 
 
 def test_a_text_of_many_beginnings_is_read_in_its_length() -> None:
     text, start = "jdbc:oracle:thin:" * 20_000, time.process_time()
-    assert without_logins(text) == text
+    assert mask_credentials(text) == text
     assert time.process_time() - start < 2
 
 
@@ -60,7 +60,9 @@ def test_a_password_that_is_an_ordinary_word_does_not_hide_half_the_configuratio
         "topic": "postgres-orders",
         "file": "/srv/postgres/export.txt",
     }
-    shown = hidden({**config, "database.password": "postgres", "command": "load me/postgres"}, frozenset())
+    shown = mask_config(
+        {**config, "database.password": "postgres", "command": "load me/postgres"}, frozenset()
+    )
     assert {name: str(value) for name, value in shown.items()} == {
         **config,
         "database.password": "***",

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from ktui.adapters.connectors.model import Connector, Task
+from ktui.adapters.connectors.model import Connector, ConnectorTask
 from ktui.adapters.connectors.state_times import StateTimes
 
 
 def sink(*states: str, trace: str | None = None) -> Connector:
     return Connector(
-        "a", "sink", "RUNNING", "w", tuple(Task(at, s, "w", trace) for at, s in enumerate(states))
+        "a", "sink", "RUNNING", "w", tuple(ConnectorTask(at, s, "w", trace) for at, s in enumerate(states))
     )
 
 
@@ -38,7 +38,7 @@ def test_what_was_so_before_is_learned_and_what_changed_since_is_not() -> None:
 
 
 def test_a_failure_of_unknown_age_leaves_the_connector_s_unknown() -> None:
-    failed = (Task(0, "FAILED", "w", None, 5.0), Task(1, "FAILED", "w"))
+    failed = (ConnectorTask(0, "FAILED", "w", None, 5.0), ConnectorTask(1, "FAILED", "w"))
     assert Connector("a", "sink", "RUNNING", "w", failed, since=1.0).worst_since is None
     assert Connector("a", "sink", "RUNNING", "w", failed[:1], since=1.0).worst_since == 5
     assert Connector("a", "sink", "RUNNING", "w", since=1.0).worst_since == 1

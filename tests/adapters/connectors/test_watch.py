@@ -10,13 +10,13 @@ import pytest
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.connectors import watch
-from ktui.adapters.connectors.model import Connector, ConnectorsView
-from ktui.adapters.connectors.worker import Worker
+from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
+from ktui.adapters.connectors.worker import ConnectWorker
 
 FOUND = (Connector("a", "sink", "RUNNING", "w"),)
 
 
-class Told(Worker):
+class Told(ConnectWorker):
     """Answers in this order, and then hangs."""
 
     def __init__(self, *answers: tuple[Connector, ...] | Exception) -> None:
@@ -34,16 +34,16 @@ class Told(Worker):
         return answer
 
 
-async def views_of(worker: Told) -> Sequence[ConnectorsView]:
-    views: list[ConnectorsView] = []
-    watching = asyncio.create_task(watch.ConnectorWatch(worker, views.append).run())
+async def views_of(worker: Told) -> Sequence[ConnectorsSnapshot]:
+    views: list[ConnectorsSnapshot] = []
+    watching = asyncio.create_task(watch.ConnectorPoller(worker, views.append).run())
     await asyncio.wait_for(worker.is_over.wait(), 10)
     watching.cancel()
     return views
 
 
 async def test_only_what_is_new_is_told_and_what_was_known_stays(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(watch, "PERIOD_S", 0)
+    monkeypatch.setattr(watch, "POLL_INTERVAL_S", 0)
     gone = NoResponseError("gone")
     views = await views_of(Told(FOUND, FOUND, gone, gone, ValueError("odd"), FOUND))
     assert [(view.connectors, view.reason) for view in views] == [

@@ -21,11 +21,11 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.connectors.causes import cause_of
-from ktui.adapters.connectors.clusters import workers_of
-from ktui.adapters.connectors.model import worst_first
-from ktui.adapters.connectors.secrets import without_secrets
-from ktui.adapters.connectors.worker import Worker
+from ktui.adapters.connectors.causes import summarize_trace
+from ktui.adapters.connectors.clusters import create_workers
+from ktui.adapters.connectors.model import connector_sort_key
+from ktui.adapters.connectors.secrets import mask_secrets
+from ktui.adapters.connectors.worker import ConnectWorker
 from tests.adapters.connectors.stub_worker import KIND, StubWorker
 from tests.support.clients.independent import wait_until
 from tests.support.patience import PATIENCE_S
@@ -38,8 +38,8 @@ def stub() -> Iterator[StubWorker]:
         yield worker
 
 
-def client(url: str, timeout_s: float = 5.0) -> Worker:
-    return Worker(parse_web_address(url, "no address"), timeout_s=timeout_s)
+def client(url: str, timeout_s: float = 5.0) -> ConnectWorker:
+    return ConnectWorker(parse_web_address(url, "no address"), timeout_s=timeout_s)
 
 
 async def test_a_connector_with_its_tasks_and_why_one_failed(stub: StubWorker) -> None:
@@ -52,7 +52,7 @@ async def test_a_connector_with_its_tasks_and_why_one_failed(stub: StubWorker) -
     )
     assert (found.running, len(found.tasks), found.has_failed) == (3, 4, True)
     assert found.group == "connect-orders-to-s3"
-    assert cause_of(found.failed[0].trace) == "no bucket orders (LoginException)"
+    assert summarize_trace(found.failed[0].trace) == "no bucket orders (LoginException)"
     assert await client(stub.url).connector("orders-to-s3") == found
 
 
@@ -72,7 +72,7 @@ async def test_the_worst_comes_first(stub: StubWorker) -> None:
     stub.put("c", "PAUSED", state="PAUSED")
     stub.put("d", "UNASSIGNED", state="UNASSIGNED")
     stub.put("e", state="FAILED")
-    found = sorted(await client(stub.url).connectors(), key=worst_first)
+    found = sorted(await client(stub.url).connectors(), key=connector_sort_key)
     assert [each.name for each in found] == ["orders-to-s3", "e", "d", "c", "b", "a"]
 
 
@@ -85,13 +85,13 @@ async def test_secrets_are_hidden_also_where_a_trace_repeats_them(stub: StubWork
     assert "hunter" not in told
     assert str(found.config["pin"]) == "***"
     assert found.config["url"] == "jdbc:x://***@db/x?password=***"
-    assert cause_of(found.tasks[0].trace) == "no *** orders (LoginException)"
+    assert summarize_trace(found.tasks[0].trace) == "no *** orders (LoginException)"
 
 
 def test_a_long_trace_is_read_once_and_only_secrets_of_it_are_hidden() -> None:
     """A search that begins anew at each letter would take hours for this one word."""
     trace = f"{'a' * 1_000_000} password = 'hunter 2' tasks=3 token=hunter3"
-    assert without_secrets(trace, {}).endswith("a password = *** tasks=3 token=***")
+    assert mask_secrets(trace, {}).endswith("a password = *** tasks=3 token=***")
 
 
 async def test_everything_is_hidden_while_nobody_says_what_is_a_password(stub: StubWorker) -> None:
@@ -184,7 +184,7 @@ async def test_a_connector_that_is_not_there(stub: StubWorker) -> None:
 
 def test_without_an_address_it_is_said_how_to_give_one() -> None:
     with pytest.raises(ConfigError, match="--kafka-connect http://HOST:8083"):
-        workers_of(ConnectionConfig())
+        create_workers(ConnectionConfig())
 
 
 @pytest.mark.parametrize(
@@ -203,7 +203,7 @@ def test_without_an_address_it_is_said_how_to_give_one() -> None:
     ],
 )
 def test_what_a_trace_comes_down_to(trace: str | None, cause: str | None) -> None:
-    assert cause_of(trace) == cause
+    assert summarize_trace(trace) == cause
 
 
 async def test_while_nothing_fails_no_class_is_asked_about_and_nothing_is_read_twice() -> None:
@@ -226,7 +226,7 @@ async def test_a_connector_whose_plugin_is_gone_hides_no_other(stub: StubWorker)
     assert found["orders-to-s3"].running == 3
     assert found["old-one"].has_failed
     words = "Failed to find any class that implements Connector and which name matches org.example.Gone"
-    assert cause_of(found["old-one"].trace) == words
+    assert summarize_trace(found["old-one"].trace) == words
     assert await client(stub.url).connector("old-one") == found["old-one"]
 
 

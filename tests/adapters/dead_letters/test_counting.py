@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.dead_letters import causes as module
-from ktui.adapters.dead_letters.causes import CauseCounter, Causes, writer_of
+from ktui.adapters.dead_letters.causes import CauseCounter, CauseReport, detect_dead_letter_writer
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_letters import DLQ, NOW_MS, LittleLetters, with_letters
 from tests.support.clusters.log_cluster import ZSTD, LogCluster
@@ -23,7 +23,7 @@ def little() -> LittleLetters:
     return with_letters(FakeAdmin(), 5)
 
 
-async def step(counter: CauseCounter, little: LittleLetters, within_s: float = 60) -> Causes:
+async def step(counter: CauseCounter, little: LittleLetters, within_s: float = 60) -> CauseReport:
     return await counter.step(little.admin, NOWHERE, "a", within_s=within_s)
 
 
@@ -103,8 +103,8 @@ async def test_a_damaged_batch_is_told_also_in_later_steps(little: LittleLetters
 
 
 async def test_limits_are_told(little: LittleLetters, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(module, "MOST_LETTERS", 6)
-    monkeypatch.setattr(module, "MOST_CAUSES", 1)
+    monkeypatch.setattr(module, "MAX_COUNTED_LETTERS", 6)
+    monkeypatch.setattr(module, "MAX_CAUSES", 1)
     for number in (5, 6):
         little.fail(number, "other")
     assert (await step(CauseCounter(DLQ), little)).faults == (
@@ -115,5 +115,5 @@ async def test_limits_are_told(little: LittleLetters, monkeypatch: pytest.Monkey
 
 async def test_the_newest_records_say_whether_a_topic_holds_dead_letters(little: LittleLetters) -> None:
     little.put(("orders", 0), b"k", b"v", [("traceparent", b"1")])
-    assert await writer_of(little.admin, DLQ) == "Kafka Connect"
-    assert await writer_of(little.admin, "orders") is None
+    assert await detect_dead_letter_writer(little.admin, DLQ) == "Kafka Connect"
+    assert await detect_dead_letter_writer(little.admin, "orders") is None

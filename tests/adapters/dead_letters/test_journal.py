@@ -7,7 +7,14 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.common.errors import AuthorizationError, ConfigError
-from ktui.adapters.dead_letters.journal import Batch, Ending, Journal, Written, ending_of, read_journal
+from ktui.adapters.dead_letters.journal import (
+    BatchOutcome,
+    Journal,
+    JournalBatch,
+    ProducedRecordLocation,
+    check_batch_outcome,
+    read_journal,
+)
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_letters import NOW_MS
 
@@ -19,15 +26,18 @@ IDS = [(0, offset, NOW_MS + offset) for offset in range(6)]
 def test_targets_survive_a_rewrite(tmp_path: Path) -> None:
     path = tmp_path / "journal"
     journal = Journal(path)
-    for batch in (Batch(tuple(IDS[:4]), None, ("a", "b", "b", "a")), Batch((IDS[1],), None, ("a",))):
+    for batch in (
+        JournalBatch(tuple(IDS[:4]), None, ("a", "b", "b", "a")),
+        JournalBatch((IDS[1],), None, ("a",)),
+    ):
         journal.begin(batch)
         journal.end(is_stored=True)
-    journal.begin(Batch((IDS[5],), None, ("c",)))
+    journal.begin(JournalBatch((IDS[5],), None, ("c",)))
     assert read_journal(path).by_target == {"a": {IDS[0], IDS[1], IDS[3]}, "b": {IDS[1], IDS[2]}}
     Journal(path).compact({0: 2})
     sent = read_journal(path)
     assert (sent.letters, sent.by_target) == (set(IDS[2:4]), {"a": {IDS[3]}, "b": {IDS[2]}})
-    assert sent.last == Batch((IDS[5],), None, ("c",))
+    assert sent.last == JournalBatch((IDS[5],), None, ("c",))
 
 
 def test_format_1_is_read_whole_and_survives_a_rewrite(tmp_path: Path) -> None:
@@ -36,7 +46,7 @@ def test_format_1_is_read_whole_and_survives_a_rewrite(tmp_path: Path) -> None:
     for _ in range(2):
         sent = read_journal(path)
         assert (sent.letters, sent.by_target) == (set(IDS[:3]), {None: set(IDS[:3])})
-        assert sent.last == Batch(tuple(IDS[3:5]), Written("orders", 1, 1, 7))
+        assert sent.last == JournalBatch(tuple(IDS[3:5]), ProducedRecordLocation("orders", 1, 1, 7))
         Journal(path).compact({})
 
 
@@ -50,4 +60,7 @@ def test_targets_that_do_not_match_the_letters_are_damage(tmp_path: Path, target
 
 async def test_the_last_batch_is_unknown_without_describe_on_its_target() -> None:
     admin = FakeAdmin(look_error=AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "denied"))
-    assert await ending_of(admin, Batch((IDS[0],), Written("orders", 0, 0, 7))) is Ending.UNTOLD
+    assert (
+        await check_batch_outcome(admin, JournalBatch((IDS[0],), ProducedRecordLocation("orders", 0, 0, 7)))
+        is BatchOutcome.UNTOLD
+    )

@@ -8,8 +8,14 @@ from collections.abc import Callable
 import pytest
 
 from ktui.adapters.dead_letters.conventions import CONVENTIONS
-from ktui.adapters.dead_letters.letter import Letter, blanked, letter_of, own_headers, times_sent_back
-from ktui.adapters.dead_letters.names import is_named_so, is_worth_a_look
+from ktui.adapters.dead_letters.letter import (
+    DeadLetter,
+    application_headers,
+    normalize_error_message,
+    parse_dead_letter,
+    times_sent_back,
+)
+from ktui.adapters.dead_letters.names import has_dead_letter_name, may_be_dead_letter_topic
 from ktui.adapters.records.record import Record, TimestampType
 from tests.support.clients.dead_letters import (
     Headers,
@@ -22,8 +28,8 @@ from tests.support.clients.dead_letters import (
 OWN = (("traceparent", b"00-1"), ("x-original-url", b"/cart"), ("kafka_correlationId", b"\0"), ("", None))
 
 
-def letter(headers: Headers) -> Letter:
-    return letter_of(Record("dlq", 0, 1, 2, TimestampType.CREATE, b"k", b"v", tuple(headers)))
+def letter(headers: Headers) -> DeadLetter:
+    return parse_dead_letter(Record("dlq", 0, 1, 2, TimestampType.CREATE, b"k", b"v", tuple(headers)))
 
 
 def retry_headers(topic: str, partition: int, offset: int, exception: str, message: str) -> Headers:
@@ -47,7 +53,7 @@ def test_origin_and_cause_are_read_and_only_the_headers_of_the_failure_go(
     assert read.origin == ("orders", 3, 12_345)
     assert read.cause[1:4] == ("orders", "com.shop.Unknown", "no customer #")
     assert read.message == "no customer c42"
-    assert own_headers(headers) == OWN
+    assert application_headers(headers) == OWN
 
 
 @pytest.mark.parametrize(
@@ -62,7 +68,7 @@ def test_origin_and_cause_are_read_and_only_the_headers_of_the_failure_go(
 def test_programs_that_tell_less(headers: dict[str, bytes], origin: object, message: str | None) -> None:
     read = letter([*headers.items()])
     assert (read.origin, read.cause.message) == (origin, message)
-    assert own_headers(tuple(headers.items())) == ()
+    assert application_headers(tuple(headers.items())) == ()
 
 
 def test_of_two_failures_the_first_says_where_from_and_the_last_why() -> None:
@@ -70,13 +76,13 @@ def test_of_two_failures_the_first_says_where_from_and_the_last_why() -> None:
         headers = (*connect_headers("orders", 1, 2, "A", "first"), *second("orders-dlq", 0, 9, "B", "second"))
         assert letter(headers).origin == ("orders", 1, 2)
         assert letter(headers).cause[1:4] == ("orders", "B", "second")
-        assert own_headers(headers) == ()
+        assert application_headers(headers) == ()
 
 
 def test_a_record_that_was_only_copied_is_no_dead_letter() -> None:
     headers = (("source_topic", b"orders"), ("source_offset", b"5"))
     assert letter(headers).convention is None
-    assert own_headers(headers) == headers
+    assert application_headers(headers) == headers
 
 
 def test_the_id_of_a_cause_is_the_same_tomorrow() -> None:
@@ -86,7 +92,7 @@ def test_the_id_of_a_cause_is_the_same_tomorrow() -> None:
     assert letter(headers[:-1]).cause.id == "3efe96c7"
 
 
-def with_trace(headers_of: Callable[..., Headers], *lines: str) -> Letter:
+def with_trace(headers_of: Callable[..., Headers], *lines: str) -> DeadLetter:
     trace = "\r\n".join(("a.Wrapper: failed", "\tat a.B.c(B.java:1)", *lines)).encode()
     headers = headers_of("orders", 0, 0, "a.Wrapper", "failed")
     return letter([(name, trace if name.endswith("stacktrace") else value) for name, value in headers])
@@ -144,7 +150,7 @@ def test_quoted_input_makes_no_other_root_cause(message: str, without: str) -> N
     ],
 )
 def test_numbers_and_ids_make_no_other_cause(message: str, without: str) -> None:
-    assert blanked(message) == without
+    assert normalize_error_message(message) == without
 
 
 def test_headers_of_any_bytes_give_no_error_and_no_negative_place() -> None:
@@ -160,10 +166,13 @@ def test_headers_of_any_bytes_give_no_error_and_no_negative_place() -> None:
 
 def test_names() -> None:
     assert all(
-        map(is_named_so, ("orders-dlt", "orders.DLT", "dlq.billing", "dead-letter-topic-a", "a_dlq_b"))
+        map(
+            has_dead_letter_name,
+            ("orders-dlt", "orders.DLT", "dlq.billing", "dead-letter-topic-a", "a_dlq_b"),
+        )
     )
-    assert not any(map(is_named_so, ("errors", "orders_error", "midlteam", "orders")))
-    assert all(map(is_worth_a_look, ("error.orders.billing", "a-parking-lot", "a-poison")))
+    assert not any(map(has_dead_letter_name, ("errors", "orders_error", "midlteam", "orders")))
+    assert all(map(may_be_dead_letter_topic, ("error.orders.billing", "a-parking-lot", "a-poison")))
 
 
 def test_quarkus_puts_the_second_failure_before_the_first() -> None:

@@ -7,11 +7,11 @@ from datetime import UTC
 
 import pytest
 
-from ktui.adapters.changes.groups.partition_reads import record_words
+from ktui.adapters.changes.groups.partition_reads import summarize_record
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MaskRule
-from ktui.adapters.dead_letters.masks import LetterMasks
-from ktui.adapters.records.again.opening import draft_of
+from ktui.adapters.dead_letters.masks import DeadLetterMasks
+from ktui.adapters.records.again.opening import create_resend_draft
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.tui.cli.records import tail_text
 from ktui.tui.exports import record_json
@@ -19,7 +19,7 @@ from tests.support.clients.dead_letters import connect_headers, quarkus_headers,
 from tests.support.records import record
 
 ORDER = b'{"card":"4111","name":"Ann","id":7}'
-DECODER = Decoder(masks=LetterMasks((MaskRule("orders", ".card"), MaskRule("*-retry", ".name"))))
+DECODER = Decoder(masks=DeadLetterMasks((MaskRule("orders", ".card"), MaskRule("*-retry", ".name"))))
 
 
 @pytest.mark.parametrize(
@@ -45,7 +45,7 @@ async def test_a_copy_of_the_value_in_a_header() -> None:
     letter = record(topic="dlq", value=None, headers=headers)
     line = record_json.record_line(letter, DECODER)
     assert json.loads(line)["masked"] == ["value"]
-    draft = await draft_of(letter, DECODER, None)
+    draft = await create_resend_draft(letter, DECODER, None)
     assert "4111" not in line + tail_text.record_line(letter, None, DECODER) + draft.texts["headers"]
     again = draft.apply_edits(draft.texts).record
     assert again is not None
@@ -54,6 +54,6 @@ async def test_a_copy_of_the_value_in_a_header() -> None:
 
 def test_the_key_of_a_letter_that_a_group_is_to_skip() -> None:
     letter = record(topic="dlq", headers=connect_headers("orders", 0, 1, "X", "no"))
-    assert record_words(letter, LetterMasks((MaskRule("orders", part=RecordPart.KEY),)), UTC).endswith(
-        "key ***"
-    )
+    assert summarize_record(
+        letter, DeadLetterMasks((MaskRule("orders", part=RecordPart.KEY),)), UTC
+    ).endswith("key ***")

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.dead_letters.letter import letter_of
-from ktui.adapters.dead_letters.originals import GONE, Originals
+from ktui.adapters.dead_letters.letter import parse_dead_letter
+from ktui.adapters.dead_letters.originals import ORIGINAL_GONE, OriginalFetcher
 from ktui.adapters.dead_letters.topic_log import TopicLog
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_letters import DLQ, with_letters
@@ -14,7 +14,7 @@ from tests.adapters.changes.little_letters import DLQ, with_letters
 
 @pytest.mark.parametrize(
     ("is_open", "why"),
-    [(True, "the original record could not be read (a transaction is still open)"), (False, GONE)],
+    [(True, "the original record could not be read (a transaction is still open)"), (False, ORIGINAL_GONE)],
 )
 async def test_an_original_behind_an_open_transaction_is_not_gone(is_open: bool, why: str) -> None:
     little = with_letters(FakeAdmin(), 1)
@@ -22,14 +22,14 @@ async def test_an_original_behind_an_open_transaction_is_not_gone(is_open: bool,
     if is_open:
         little.put(("orders", 0), b"k0", b"v0")
         little.logs["orders", 0][0].state = "open"
-    originals = Originals(little.admin)
-    assert [await originals.fetch(letter_of(record)) for _ in range(2)] == [why, why]
+    originals = OriginalFetcher(little.admin)
+    assert [await originals.fetch(parse_dead_letter(record)) for _ in range(2)] == [why, why]
 
 
 async def test_missing_originals_do_not_cost_a_fetch_each() -> None:
     little = with_letters(FakeAdmin(), 20)
     records = await (await TopicLog.open(little.admin, DLQ)).newest(20)
     little.admin.link.sent.clear()
-    originals = Originals(little.admin)
-    assert {await originals.fetch(letter_of(record)) for record in records} == {GONE}
+    originals = OriginalFetcher(little.admin)
+    assert {await originals.fetch(parse_dead_letter(record)) for record in records} == {ORIGINAL_GONE}
     assert sum(api is ApiKey.FETCH for api, _ in little.admin.link.sent) == 1

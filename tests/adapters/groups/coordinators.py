@@ -13,7 +13,7 @@ from kio.serial import entity_reader
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.offsets.wire import EARLIEST
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui.adapters.cluster.partitions import Partition, table_of
+from ktui.adapters.cluster.partitions import Partition, build_table
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.scripted_link import response
@@ -122,7 +122,7 @@ def snapshot_of(brokers: Mapping[int, Address], leader: int = 1) -> ClusterSnaps
     rows = [Partition(i, leader, 1, (leader,), (leader,), (), -1) for i in range(PARTITIONS)]
     return ClusterSnapshot(
         brokers=tuple(Broker(b, a.host, a.port, None, BrokerState.UP) for b, a in brokers.items()),
-        topics=TopicMap.of([Topic(TOPIC, None, False, table_of(rows))]),
+        topics=TopicMap.of([Topic(TOPIC, None, False, build_table(rows))]),
         is_loaded=True,
         brokers_loaded=True,
     )

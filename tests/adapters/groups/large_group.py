@@ -15,7 +15,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.requests.offsets.wire import EARLIEST
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui.adapters.cluster.partitions import Partition, table_of
+from ktui.adapters.cluster.partitions import Partition, build_table
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.fake_cluster import KnownBrokers
@@ -51,7 +51,7 @@ class LargeGroup(KnownBrokers):
         rows = [Partition(i, 1 + i % BROKERS, 1, (1,), (1,), (), -1) for i in range(partitions)]
         self.snapshot = ClusterSnapshot(
             brokers=tuple(Broker(b, "h", 1, None, BrokerState.UP) for b in range(1, BROKERS + 1)),
-            topics=TopicMap.of([Topic(TOPIC, None, False, table_of(rows))]),
+            topics=TopicMap.of([Topic(TOPIC, None, False, build_table(rows))]),
             is_loaded=True,
             brokers_loaded=True,
         )

@@ -9,7 +9,7 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui.adapters.alerts.causes import is_seen_well
+from ktui.adapters.alerts.causes import is_confirmed_recovered
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NoResponseError
@@ -17,12 +17,12 @@ from ktui.adapters.groups import group_lists
 from ktui.adapters.groups import watcher as watch_module
 from ktui.adapters.groups.one_look import GroupReader
 from ktui.adapters.groups.past.history import GroupHistory
-from ktui.adapters.groups.past.model import GroupPast
+from ktui.adapters.groups.past.model import GroupLog
 from ktui.adapters.groups.past.partition_of import OFFSETS, partition_of
-from ktui.adapters.groups.view import Wanted
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.model import Kind
+from ktui.adapters.groups.view import GroupInterest
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.cli.groups import history, reading
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import running
@@ -45,13 +45,13 @@ def with_offsets(snapshot: ClusterSnapshot, leader: int) -> ClusterSnapshot:
 def test_an_alert_does_not_resolve_while_the_partition_is_offline() -> None:
     """After a restart of the watcher the group is in no list at all."""
     snapshot, groups = with_offsets(small(), -1), view(listed("other"), details={})
-    picture = ClusterPicture(snapshot, groups=groups)
-    assert not is_seen_well(Kind.GROUP_BEHIND, STORED_OFFLINE, picture, 1e6)
-    assert is_seen_well(Kind.GROUP_BEHIND, STORED_ONLINE, picture, 1e6)
+    picture = ClusterState(snapshot, groups=groups)
+    assert not is_confirmed_recovered(ProblemKind.GROUP_BEHIND, STORED_OFFLINE, picture, 1e6)
+    assert is_confirmed_recovered(ProblemKind.GROUP_BEHIND, STORED_ONLINE, picture, 1e6)
 
 
 def test_groups_are_unknown_while_a_partition_is_offline() -> None:
-    watch, groups = ProblemWatch(), view(listed("billing"))
+    watch, groups = ProblemDetector(), view(listed("billing"))
     for leader, is_unknown in ((2, False), (-1, True), (2, False)):
         found = watch.check(with_offsets(small(), leader), groups, now=NOW)
         assert ("groups" in found.not_known) is is_unknown
@@ -61,12 +61,12 @@ def test_groups_are_unknown_while_a_partition_is_offline() -> None:
 async def test_the_group_is_kept_until_its_partition_is_back(
     monkeypatch: pytest.MonkeyPatch, cause: str
 ) -> None:
-    monkeypatch.setattr(watch_module, "LIST_S", 0.0)
-    monkeypatch.setattr(group_lists, "SETTLES_S", 0.0)
+    monkeypatch.setattr(watch_module, "LIST_INTERVAL_S", 0.0)
+    monkeypatch.setattr(group_lists, "COORDINATOR_SETTLE_S", 0.0)
     one, two = Coordinator([STORED_ONLINE]), Coordinator([STORED_OFFLINE])
     async with watching(one, two) as watch:
         healthy = broken = watch.snapshot()
-        watch.set_interest(Wanted(has_list=True, groups=frozenset({STORED_OFFLINE})))
+        watch.set_interest(GroupInterest(has_list=True, groups=frozenset({STORED_OFFLINE})))
         await until(lambda: watch.view.is_listed and STORED_OFFLINE in watch.view.details)
         if "missing" in cause:
             first, second = healthy.brokers
@@ -108,7 +108,7 @@ async def test_describe_exits_2_only_for_a_group_that_may_be_offline(
         snapshot = AsyncMock(return_value=with_offsets(snapshot_of({1: broker.address}), -1))
         cluster = SimpleNamespace(pool=pool, snapshot=snapshot)
         monkeypatch.setattr(reading, "open_cluster", lambda target, **_: nullcontext(cluster))
-        monkeypatch.setattr(reading, "with_topics", lambda snapshot: snapshot)
+        monkeypatch.setattr(reading, "require_topics", lambda snapshot: snapshot)
         try:
             found = await reading.describe_groups(Mock(timeout_s=30), names, over_s=None, as_json=True)
         except NoResponseError:
@@ -124,5 +124,5 @@ async def test_history_exits_2_if_the_log_is_offline(
 ) -> None:
     cluster = SimpleNamespace(pool=None, snapshot=AsyncMock(return_value=with_offsets(small(), -1)))
     monkeypatch.setattr(history, "open_cluster", lambda target, **_: nullcontext(cluster))
-    monkeypatch.setattr(history, "read_history", AsyncMock(return_value=GroupHistory(GroupPast(name), 0)))
+    monkeypatch.setattr(history, "read_history", AsyncMock(return_value=GroupHistory(GroupLog(name), 0)))
     assert await history.show_history(Mock(), name, 0, as_json=False) == code

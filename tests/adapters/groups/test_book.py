@@ -13,22 +13,22 @@ from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.model import (
     Committed,
     GroupDescription,
-    GroupListed,
+    GroupListing,
     GroupType,
     LagStatus,
     Member,
     PartitionOffset,
 )
-from ktui.adapters.groups.readers import ReadersSoFar
-from ktui.adapters.groups.reading import GroupTold
+from ktui.adapters.groups.readers import TopicConsumerSearch
+from ktui.adapters.groups.reading import GroupReport
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.groups.unread import FirstRecord
 
 Ends = Mapping[TopicPartition, tuple[int, float]]
 
 
-def listed(name: str, coordinator: int = 1, state: str = "Stable") -> GroupListed:
-    return GroupListed(name, coordinator, GroupType.CLASSIC, "consumer", state)
+def listed(name: str, coordinator: int = 1, state: str = "Stable") -> GroupListing:
+    return GroupListing(name, coordinator, GroupType.CLASSIC, "consumer", state)
 
 
 def take(
@@ -38,7 +38,7 @@ def take(
     offsets: CommittedOffsets,
     reason: str | None = None,
 ) -> None:
-    book.take_groups({name: GroupTold(seen, offsets, reason)}, 1.0)
+    book.take_groups({name: GroupReport(seen, offsets, reason)}, 1.0)
 
 
 def take_ends(
@@ -135,7 +135,7 @@ def test_lag_stays_until_ends_are_told_that_are_newer_than_what_was_committed() 
 
 
 def test_details_of_long_ago_are_forgotten(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(book_module, "MOST_PARTS", 100)
+    monkeypatch.setattr(book_module, "MAX_CACHED_PARTITIONS", 100)
     book = GroupStore()
     for number in range(110):
         take(book, f"g{number}", None, {("t", 0): Committed(5)})
@@ -158,7 +158,7 @@ def test_a_group_that_is_deleted_takes_its_details_along() -> None:
 def test_what_is_told_in_turn_is_shown_with_its_ends() -> None:
     book = GroupStore()
     book.take_list(1, (listed("a", state="Empty"),), [1])
-    book.take_groups({"a": GroupTold(None, {("t", 0): Committed(5)})}, 1.0, shows=False)
+    book.take_groups({"a": GroupReport(None, {("t", 0): Committed(5)})}, 1.0, shows=False)
     assert not book.view.details
     for at in (0.0, 60.0):
         take_ends(book, "a", {("t", 0): (10, at)})
@@ -171,7 +171,7 @@ def test_a_screen_that_is_opened_after_ten_minutes_shows_ten_minutes(monkeypatch
     book.take_list(1, (listed("a", state="Empty"),), [1])
     for minute in range(15):
         monkeypatch.setattr(time, "time", lambda at=now + 60 * minute: at)
-        book.take_groups({"a": GroupTold(None, {("t", 0): Committed(5)})}, time.time(), shows=False)
+        book.take_groups({"a": GroupReport(None, {("t", 0): Committed(5)})}, time.time(), shows=False)
         take_ends(book, "a", {("t", 0): (10 + minute, 60.0 * minute)})
     assert [lag for _, lag in book.view.details["a"].past] == list(range(10, 20))
 
@@ -223,7 +223,7 @@ def test_who_reads_committed_records_waits_for_the_end_of_a_transaction() -> Non
 
 
 def test_readers_as_they_are_found_and_again() -> None:
-    readers = ReadersSoFar("t")
+    readers = TopicConsumerSearch("t")
     readers.begin(1)
     readers.add(1, 10, {"a"}, None)
     told = readers.result({1: 12, 2: 3})
@@ -268,7 +268,7 @@ def test_groups_and_coordinators_that_come_and_go_leave_nothing_behind() -> None
 
 
 def test_a_group_that_is_larger_than_all_may_be_is_shown(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(book_module, "MOST_PARTS", 10)
+    monkeypatch.setattr(book_module, "MAX_CACHED_PARTITIONS", 10)
     book = GroupStore()
     for name in ("one", "two"):
         take(book, name, None, {("t", index): Committed(5) for index in range(11)})
@@ -284,7 +284,7 @@ def test_what_a_round_tells_does_not_take_the_members_from_a_group_in_sight() ->
     book.in_sight = frozenset({"g"})
     ours = seen("g", member("m", t=(0,)))
     take(book, "g", ours, {("t", 0): Committed(5)})
-    book.take_groups({"g": GroupTold(None, {("t", 0): Committed(4)})}, 2.0, shows=False)
+    book.take_groups({"g": GroupReport(None, {("t", 0): Committed(4)})}, 2.0, shows=False)
     take_ends(book, "g", {("t", 0): (10, 1.0)})
     assert (book.view.details["g"].seen, book.view.details["g"].lag) == (ours, 5)
 
@@ -310,7 +310,7 @@ def test_after_the_machine_has_slept_ages_and_paces_begin_anew(monkeypatch: pyte
 
 
 def test_readers_that_a_broker_told_which_is_gone_stay_until_the_others_were_asked() -> None:
-    readers = ReadersSoFar("t")
+    readers = TopicConsumerSearch("t")
     for broker, name in ((1, "a"), (2, "b")):
         readers.begin(broker)
         readers.add(broker, 1, {name}, None)
@@ -327,7 +327,9 @@ async def test_what_is_told_without_a_pause_is_shown_now_and_then() -> None:
 
     def look(number: int) -> Steps[None]:
         yield
-        yield from book.groups_in_steps({"g": GroupTold(None, {("t", 0): Committed(number)})}, float(number))
+        yield from book.groups_in_steps(
+            {"g": GroupReport(None, {("t", 0): Committed(number)})}, float(number)
+        )
         seen.append(book.view.revision)
 
     await asyncio.gather(*(book.write(look(number)) for number in range(1, 21)))
@@ -341,7 +343,9 @@ async def test_a_writer_that_was_cancelled_while_it_waited_delays_nothing() -> N
 
     def look(number: int) -> Steps[None]:
         yield
-        yield from book.groups_in_steps({"g": GroupTold(None, {("t", 0): Committed(number)})}, float(number))
+        yield from book.groups_in_steps(
+            {"g": GroupReport(None, {("t", 0): Committed(number)})}, float(number)
+        )
 
     first, second = (asyncio.create_task(book.write(look(number))) for number in (1, 2))
     await asyncio.sleep(0)

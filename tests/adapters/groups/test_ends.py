@@ -1,6 +1,6 @@
 from __future__ import annotations
 
-from ktui.adapters.groups.ends import places_in
+from ktui.adapters.groups.ends import offsets_in_partitions
 from ktui.adapters.groups.model import PartitionOffset
 
 PARTITIONS = 1_000
@@ -21,5 +21,5 @@ class Index(int):
 async def test_what_a_leader_is_asked_is_not_looked_for_among_all_its_partitions() -> None:
     places = [PartitionOffset("t", Index(at), 5) for at in range(PARTITIONS)]
     here = {"t": list(range(0, PARTITIONS, 2)), "u": [1]}
-    assert sorted(place.partition for place in await places_in(here, places)) == here["t"]
+    assert sorted(place.partition for place in await offsets_in_partitions(here, places)) == here["t"]
     assert Index.compared < 10 * PARTITIONS

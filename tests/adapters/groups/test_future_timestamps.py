@@ -6,11 +6,11 @@ import pytest
 
 from ktui.adapters.groups.causes.facts import OffsetMove
 from ktui.adapters.groups.causes.finding import LagCause
-from ktui.adapters.groups.causes.rules import judge
-from ktui.adapters.groups.causes.unsettled import is_unsettled
+from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.groups.causes.unsettled import is_inconclusive
 from ktui.adapters.groups.model import LagStatus
-from ktui.adapters.problems.model import Kind
-from ktui.tui.cells.lag_cells import behind_cell
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.cells.lag_cells import time_lag_cell
 from tests.adapters.groups.causes import made_facts
 from tests.adapters.groups.causes.made_facts import NOW
 from tests.adapters.groups.watched_group import WatchedGroup, end_at
@@ -25,19 +25,19 @@ def test_the_time_lag_is_unknown_and_then_a_lower_bound(
     for at, _ in group.watch(1_200.0):
         assert group.detail.behind_s == (None if at < 30 else pytest.approx(at, abs=0.01))
         assert group.detail.status is (LagStatus.STOPPED if at else None)
-    assert behind_cell(group.detail).text == "20m+"
+    assert time_lag_cell(group.detail).text == "20m+"
 
 
 def test_a_stuck_group_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(-1), ahead_s=1_800)
     *_, (_, problems) = group.watch(400.0)
-    assert [one.kind for one in problems] == [Kind.GROUP_STUCK]
+    assert [one.kind for one in problems] == [ProblemKind.GROUP_STUCK]
 
 
 def test_a_group_that_stays_an_hour_behind_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(at - 3_600), ahead_s=86_400)
     late = {tuple(one.kind for one in problems) for at, problems in group.watch(2_000.0) if at > 340}
-    assert late == {(Kind.GROUP_BEHIND,)}
+    assert late == {(ProblemKind.GROUP_BEHIND,)}
 
 
 def test_a_group_that_keeps_up_is_healthy(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -55,4 +55,4 @@ def test_group_why_watches_until_it_finds_the_record(watched_s: int, causes: lis
         watched_s=watched_s,
     )
     facts = made_facts.group(stuck, watched_s=watched_s)
-    assert ([one.cause for one in judge(facts)], is_unsettled(facts)) == (causes, not causes)
+    assert ([one.cause for one in diagnose_lag(facts)], is_inconclusive(facts)) == (causes, not causes)

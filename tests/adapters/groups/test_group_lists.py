@@ -6,19 +6,19 @@ import time
 
 import pytest
 
-from ktui.adapters.cluster.model import Fault
-from ktui.adapters.common.steps import at_once
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups.book import GroupStore
-from ktui.adapters.groups.group_lists import MISSED_S
-from ktui.adapters.groups.model import Committed, GroupListed, GroupType
-from ktui.adapters.groups.reading import GroupTold
+from ktui.adapters.groups.group_lists import MISSING_GROUP_TIMEOUT_S
+from ktui.adapters.groups.model import Committed, GroupListing, GroupType
+from ktui.adapters.groups.reading import GroupReport
 
-FAULT = Fault("list of groups", "broker 2", "did not answer", 1.0)
-FAULT_OF_1 = Fault("list of groups", "broker 1", "did not answer", 1.0)
+FAULT = ReadFailure("list of groups", "broker 2", "did not answer", 1.0)
+FAULT_OF_1 = ReadFailure("list of groups", "broker 1", "did not answer", 1.0)
 
 
-def listed(name: str, coordinator: int = 1) -> GroupListed:
-    return GroupListed(name, coordinator, GroupType.CLASSIC, "consumer", "Stable")
+def listed(name: str, coordinator: int = 1) -> GroupListing:
+    return GroupListing(name, coordinator, GroupType.CLASSIC, "consumer", "Stable")
 
 
 def test_groups_of_all_coordinators_by_name() -> None:
@@ -51,7 +51,7 @@ def test_the_groups_of_a_coordinator_that_is_gone_stay_until_the_others_were_ask
     book, now = GroupStore(), time.monotonic()
     for broker, groups in ((1, (listed("g"), listed("h"))), (2, ()), (3, ())):
         book.take_list(broker, groups, [1, 2, 3], now)
-    book.take_groups({"g": GroupTold(None, {("t", 0): Committed(5)}, None)}, 1.0)
+    book.take_groups({"g": GroupReport(None, {("t", 0): Committed(5)}, None)}, 1.0)
     book.fail_list(1, FAULT_OF_1, [1, 2, 3])
     book.take_list(2, (), [2, 3], now + 10)
     assert (book.view.by_name.keys(), book.view.stale_coordinators) == ({"g", "h"}, {1})
@@ -82,7 +82,7 @@ def test_a_group_that_another_broker_may_have_now_is_not_waited_for_without_end(
     book.fail_list(2, FAULT, [1, 2])
     book.take_list(1, (), [1, 2], now)
     assert book.view.by_name.keys() == {"a"}
-    monkeypatch.setattr(time, "monotonic", lambda: now + MISSED_S + 1)
+    monkeypatch.setattr(time, "monotonic", lambda: now + MISSING_GROUP_TIMEOUT_S + 1)
     book.fail_list(2, FAULT, [1, 2])
     assert book.view.listed == ()
 
@@ -95,7 +95,7 @@ def test_a_broker_that_fails_while_a_list_is_taken_hides_nothing(steps_before: i
     for _ in zip(range(steps_before), steps, strict=False):
         pass
     book.fail_list(2, FAULT, [1, 2])
-    at_once(steps)
+    run_steps_sync(steps)
     assert (list(book.view.by_name), book.view.is_listed, book.view.stale_coordinators) == (
         ["a", "b"],
         True,

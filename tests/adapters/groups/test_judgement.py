@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.groups.model import LagStatus
-from ktui.adapters.problems.model import Kind, Severity
+from ktui.adapters.problems.model import ProblemKind, Severity
 from tests.adapters.groups.watched_group import PER_S, WatchedGroup, end_at
 
 PHASES = [0.0, 5.0, 10.0, 15.0, 19.0]
@@ -24,7 +24,7 @@ def test_a_group_that_stands_still_is_stuck_within_two_minutes(
     told = [(at, problems) for at, problems in group.watch(900.0, phase) if problems]
     first, (problem,) = told[0]
     assert 300 + 45 < first <= 300 + 110
-    assert (problem.kind, problem.severity) == (Kind.GROUP_STUCK, Severity.RED)
+    assert (problem.kind, problem.severity) == (ProblemKind.GROUP_STUCK, Severity.RED)
     assert problem.since == pytest.approx(100_300, abs=21)
     assert {problems[0].since for _, problems in told} == {problem.since}
     assert all(len(problems) == 1 for _, problems in told)
@@ -44,7 +44,7 @@ def test_stuck_again_after_a_skip_counts_from_the_skip(monkeypatch: pytest.Monke
     """Not from when its first unread record was written."""
     group = WatchedGroup(monkeypatch, lambda at: end_at(-900) + (at >= 200))
     *_, (_, (problem,)) = group.watch(600.0)
-    assert (problem.kind, problem.since) == (Kind.GROUP_STUCK, pytest.approx(100_200, abs=21))
+    assert (problem.kind, problem.since) == (ProblemKind.GROUP_STUCK, pytest.approx(100_200, abs=21))
 
 
 @pytest.mark.parametrize("phase", PHASES)
@@ -132,7 +132,7 @@ def test_half_a_minute_is_enough_where_the_log_tells_that_it_commits_all_the_tim
 ) -> None:
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 100.0)), has_log=True)
     (problem,), is_known = group.status(200.0)
-    assert (problem.kind, problem.since, is_known) == (Kind.GROUP_STUCK, 100_100, True)
+    assert (problem.kind, problem.since, is_known) == (ProblemKind.GROUP_STUCK, 100_100, True)
 
 
 def test_a_group_is_not_called_slow_and_then_stuck(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -150,7 +150,7 @@ def test_a_slow_group_is_amber_when_it_is_five_minutes_late(monkeypatch: pytest.
     assert not any(problems for at, problems in told if at < 590)
     late = [problems for at, problems in told if at > 640]
     assert {(one.kind, one.severity) for problems in late for one in problems} == {
-        (Kind.GROUP_BEHIND, Severity.AMBER)
+        (ProblemKind.GROUP_BEHIND, Severity.AMBER)
     }
     assert all(late)
 
@@ -161,13 +161,13 @@ def test_a_group_an_hour_behind_is_amber_although_its_lag_dips(
 ) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(at - 3_600) + 20 * (at // 20 % 2 == 1))
     late = [problems for at, problems in group.watch(1_500.0, phase) if at > 100]
-    assert {tuple(one.kind for one in problems) for problems in late} == {(Kind.GROUP_BEHIND,)}
+    assert {tuple(one.kind for one in problems) for problems in late} == {(ProblemKind.GROUP_BEHIND,)}
     assert group.detail.behind_s == pytest.approx(3_600, abs=60)
 
 
-@pytest.mark.parametrize(("pace", "kinds"), [(1.01, [Kind.GROUP_BEHIND]), (2.0, [])])
+@pytest.mark.parametrize(("pace", "kinds"), [(1.01, [ProblemKind.GROUP_BEHIND]), (2.0, [])])
 def test_half_a_minute_tells_whether_it_catches_up_or_only_gains_a_little(
-    monkeypatch: pytest.MonkeyPatch, pace: float, kinds: list[Kind]
+    monkeypatch: pytest.MonkeyPatch, pace: float, kinds: list[ProblemKind]
 ) -> None:
     problems, is_known = WatchedGroup(monkeypatch, lambda at: end_at(pace * at - 3_600)).status(0.0)
     assert ([one.kind for one in problems], is_known) == (kinds, True)
@@ -177,13 +177,13 @@ def test_a_long_stall_does_not_excuse_the_next_one(monkeypatch: pytest.MonkeyPat
     """It stands still from 300 s on, skips one record at 1,500 s, and stands still again."""
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 300.0)) + (at >= 1_500))
     late = [problems for at, problems in group.watch(2_000.0) if at > 1_500 + 150]
-    assert {tuple(one.kind for one in problems) for problems in late} == {(Kind.GROUP_STUCK,)}
+    assert {tuple(one.kind for one in problems) for problems in late} == {(ProblemKind.GROUP_STUCK,)}
 
 
 def test_a_long_stall_that_is_the_first_pause_excuses_ten_minutes(monkeypatch: pytest.MonkeyPatch) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(0) + (at >= 1_500))
     late = [problems for at, problems in group.watch(2_400.0) if at > 1_500 + 630]
-    assert {tuple(one.kind for one in problems) for problems in late} == {(Kind.GROUP_STUCK,)}
+    assert {tuple(one.kind for one in problems) for problems in late} == {(ProblemKind.GROUP_STUCK,)}
 
 
 def test_a_late_group_that_catches_up_is_no_problem(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -204,7 +204,7 @@ def test_members_that_fail_again_and_again_are_stuck_until_one_gets_on(
     )
     told = list(group.watch(1_800.0))
     assert not any(problems for at, problems in told if at < 600)
-    assert all(problems[0].kind is Kind.GROUP_STUCK for at, problems in told if 700 < at < 1_500)
+    assert all(problems[0].kind is ProblemKind.GROUP_STUCK for at, problems in told if 700 < at < 1_500)
     assert not any(problems for at, problems in told if at > 1_530)
 
 
@@ -213,4 +213,4 @@ def test_a_group_that_nobody_reads_is_a_note_after_an_hour(monkeypatch: pytest.M
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 60)), lambda at: ())
     told = [(at, problems[0]) for at, problems in group.watch(4_000.0) if problems]
     assert 3_600 <= told[0][0] <= 3_700
-    assert {(one.kind, one.severity) for _, one in told} == {(Kind.GROUP_BEHIND, Severity.NOTE)}
+    assert {(one.kind, one.severity) for _, one in told} == {(ProblemKind.GROUP_BEHIND, Severity.NOTE)}

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.groups.lag import Sample, Samples, judge, lost, trend
+from ktui.adapters.groups.lag import Sample, Samples, count_lost_records, evaluate_samples, trend
 from ktui.adapters.groups.model import Committed, LagStatus
 
 
@@ -39,7 +39,7 @@ STANDING = samples((5, 10), (5, 11), (5, 12), (5, 13))
     ],
 )
 def test_the_rules(told: list[Sample], is_held: bool, status: LagStatus | None) -> None:
-    assert judge(told, is_held=is_held) is status
+    assert evaluate_samples(told, is_held=is_held) is status
 
 
 def test_the_trend_is_that_of_the_first_and_last_sample() -> None:
@@ -60,13 +60,13 @@ def test_the_trend_is_that_of_the_first_and_last_sample() -> None:
 def test_one_look_tells_whether_somebody_is_late_and_nobody_reads(
     behind_s: float | None, is_held: bool, status: LagStatus | None
 ) -> None:
-    assert judge(samples((5, 9)), is_held=is_held, behind_s=behind_s) is status
+    assert evaluate_samples(samples((5, 9)), is_held=is_held, behind_s=behind_s) is status
 
 
 @pytest.mark.parametrize("is_held", [True, False])
 def test_committed_beyond_the_end_is_told_at_once(is_held: bool) -> None:
-    assert judge([sample(0, 12, 10)], is_held=is_held) is LagStatus.BEYOND_END
-    assert judge(samples((12, 10), (12, 11), (12, 12)), is_held=is_held) is LagStatus.OK
+    assert evaluate_samples([sample(0, 12, 10)], is_held=is_held) is LagStatus.BEYOND_END
+    assert evaluate_samples(samples((12, 10), (12, 11), (12, 12)), is_held=is_held) is LagStatus.OK
 
 
 def test_records_that_were_deleted_are_no_lag_where_the_first_offset_is_known() -> None:
@@ -76,7 +76,10 @@ def test_records_that_were_deleted_are_no_lag_where_the_first_offset_is_known() 
 def test_a_share_group_that_works_behind_a_record_that_hangs_is_not_stalled() -> None:
     working = [Sample(10.0 * number, 5, 100, 90 - number) for number in range(4)]
     hanging = [Sample(10.0 * number, 5, 100, 90) for number in range(4)]
-    assert [judge(told, is_held=True) for told in (working, hanging)] == [LagStatus.OK, LagStatus.STALLED]
+    assert [evaluate_samples(told, is_held=True) for told in (working, hanging)] == [
+        LagStatus.OK,
+        LagStatus.STALLED,
+    ]
 
 
 def overtaken(committed: int, start: int, at: float) -> Sample:
@@ -84,9 +87,9 @@ def overtaken(committed: int, start: int, at: float) -> Sample:
 
 
 def test_records_are_lost_when_the_first_offset_is_still_beyond_what_is_committed() -> None:
-    assert lost(Samples.of([overtaken(5, 5, 0)])) == 0
-    assert lost(Samples.of([overtaken(5, 20, 0)])) is None
-    assert lost(Samples.of([overtaken(5, 20, 0), overtaken(5, 30, 5)])) == 25
-    assert lost(Samples.of([overtaken(5, 20, 0), overtaken(20, 20, 5)])) == 0
+    assert count_lost_records(Samples.of([overtaken(5, 5, 0)])) == 0
+    assert count_lost_records(Samples.of([overtaken(5, 20, 0)])) is None
+    assert count_lost_records(Samples.of([overtaken(5, 20, 0), overtaken(5, 30, 5)])) == 25
+    assert count_lost_records(Samples.of([overtaken(5, 20, 0), overtaken(20, 20, 5)])) == 0
     purges_what_it_has_read = [overtaken(5, 20, 0), overtaken(20, 35, 5), overtaken(35, 50, 10)]
-    assert lost(Samples.of(purges_what_it_has_read)) is None
+    assert count_lost_records(Samples.of(purges_what_it_has_read)) is None

@@ -7,17 +7,17 @@ from collections.abc import Sequence
 import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.steps import at_once
+from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups import book, lag
 from ktui.adapters.groups.causes.facts import OffsetMove
 from ktui.adapters.groups.causes.finding import LagCause
-from ktui.adapters.groups.causes.rules import judge
+from ktui.adapters.groups.causes.rules import diagnose_lag
 from ktui.adapters.groups.model import Committed, GroupDescription, Member
-from ktui.adapters.groups.past.habits import Habit, Habits
+from ktui.adapters.groups.past.habits import CommitPattern, GroupCommitPatterns
 from ktui.adapters.groups.problems import GroupProblems
-from ktui.adapters.groups.reading import GroupTold
+from ktui.adapters.groups.reading import GroupReport
 from ktui.adapters.groups.unread import FirstRecord
-from ktui.tui.views.causes.words import all_is_well
+from ktui.tui.views.causes.words import no_cause_message
 from tests.adapters.groups.causes import made_facts
 from tests.adapters.groups.watched_group import Clock
 
@@ -49,7 +49,7 @@ class Group:
         for _ in range(0, seconds, 5):
             self.clock.now += 5
             committed = {key: Committed(offsets[key[1]][0]) for key in keys}
-            store.take_groups({"g": GroupTold(seen, committed)}, self.clock.now, shows=False)
+            store.take_groups({"g": GroupReport(seen, committed)}, self.clock.now, shows=False)
             ends = {key: (offsets[key[1]][1], self.clock.now) for key in keys}
             store.take_ends(store.committed(["g"]), keys, ends, dict.fromkeys(keys, start))
             for place in store.offsets_to_fetch(["g"]):
@@ -65,8 +65,10 @@ class Group:
 
     def learn(self, partitions: int, offset: int, committed_at: float) -> None:
         """Provide the last commits from the log."""
-        habits = Habits({("t", index): Habit(offset, committed_at, 5.0) for index in range(partitions)})
-        at_once(self.store.commit_patterns_in_steps("g", habits))
+        habits = GroupCommitPatterns(
+            {("t", index): CommitPattern(offset, committed_at, 5.0) for index in range(partitions)}
+        )
+        run_steps_sync(self.store.commit_patterns_in_steps("g", habits))
 
 
 @pytest.fixture
@@ -132,5 +134,5 @@ def test_group_why_compares_the_last_commits_with_the_last_records(record_age_s:
     facts = made_facts.group(
         *(made_facts.part(index, end=5, moves=moves, unread=record) for index in range(3))
     )
-    assert {one.cause for one in judge(facts)} == ({LagCause.STUCK_RECORD} if is_stuck else set())
-    assert ("instead of the next one" in all_is_well(facts)) is not is_stuck
+    assert {one.cause for one in diagnose_lag(facts)} == ({LagCause.STUCK_RECORD} if is_stuck else set())
+    assert ("instead of the next one" in no_cause_message(facts)) is not is_stuck

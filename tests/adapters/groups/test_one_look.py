@@ -11,10 +11,10 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.common.errors import NoResponseError, RequestError
 from ktui.adapters.groups.jobs import JobKind
-from ktui.adapters.groups.model import GroupListed, GroupType
+from ktui.adapters.groups.model import GroupListing, GroupType
 from ktui.adapters.groups.one_look import GroupReader
 from ktui.adapters.groups.past import habits
-from ktui.adapters.groups.past.habits import Habits
+from ktui.adapters.groups.past.habits import GroupCommitPatterns
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import running
 from tests.adapters.client.fake_cluster import FakeCluster
@@ -74,14 +74,14 @@ async def test_groups_are_looked_at_on_and_on_while_the_logs_of_many_are_read(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """One that was seen for a part of the time only would not be called stuck."""
-    monkeypatch.setattr(habits, "is_quiet", lambda detail: False)
-    monkeypatch.setattr(habits, "lacks_habit", lambda detail: True)
+    monkeypatch.setattr(habits, "appears_healthy", lambda detail: False)
+    monkeypatch.setattr(habits, "needs_commit_interval", lambda detail: True)
     read_after: Counter[int] = Counter()
 
-    async def read_habits(group: str) -> Habits:
+    async def read_habits(group: str) -> GroupCommitPatterns:
         read_after[coordinator.fetched["g-0"]] += 1
         await asyncio.sleep(0.1)
-        return Habits({})
+        return GroupCommitPatterns({})
 
     coordinator = Coordinator([f"g-{number}" for number in range(100)])
     async with running(coordinator):
@@ -105,7 +105,7 @@ async def test_lag_is_read_from_a_leader_that_is_newer_than_the_snapshot(old_lea
         },
     }
     reader = GroupReader(cluster, snapshot_of({}, leader=2), timeout_s=PATIENCE_S)
-    details = await reader.details([GroupListed("billing", 1, GroupType.CLASSIC, "consumer", "Empty")])
+    details = await reader.details([GroupListing("billing", 1, GroupType.CLASSIC, "consumer", "Empty")])
     assert details["billing"].lag == 0 + 1 + 2
     assert JobKind.ENDS not in {fault.what for fault in reader.faults}
     assert cluster.receivers(ApiKey.LIST_OFFSETS).count(3) == 2

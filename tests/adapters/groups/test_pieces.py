@@ -6,10 +6,10 @@ import struct
 
 import pytest
 
-from ktui.adapters.common.steps import STEP_S, in_steps
-from ktui.adapters.groups.causes.inspection import Inspection
+from ktui.adapters.common.steps import STEP_S, run_steps
+from ktui.adapters.groups.causes.inspection import GroupInspection
 from ktui.adapters.groups.one_look import GroupReader
-from ktui.adapters.groups.past.folding import OwnRecord, fold
+from ktui.adapters.groups.past.folding import GroupMetadataRecord, build_generations
 from tests.adapters.groups.coordinators import TOPIC
 from tests.adapters.groups.large_group import COMMITTED, END, NAME, LargeGroup
 from tests.support.patience import PATIENCE_S
@@ -41,10 +41,11 @@ async def test_the_log_of_a_restless_group(pieces: Pieces) -> None:
         value = rebalance(MEMBERS)
         key = struct.pack(">hh5s", 2, 5, NAME.encode())
         records = [
-            OwnRecord(number, 1_000 * number, key, value) for number in range(10_000_000 // len(value))
+            GroupMetadataRecord(number, 1_000 * number, key, value)
+            for number in range(10_000_000 // len(value))
         ]
     pieces.look_s = STEP_S  # A record of this size is more than a step.
-    folded = await in_steps(fold(records, 0, {}, is_complete=True))
+    folded = await run_steps(build_generations(records, 0, {}, is_complete=True))
     assert {len(one.members or ()) for one in folded.generations} == {MEMBERS}
     assert await pieces.most() < MOST_CALLS, pieces.where
 
@@ -69,7 +70,7 @@ def rebalance(members: int) -> bytes:
 async def test_why_a_large_group_is_behind(pieces: Pieces) -> None:
     with pieces.left_out():
         cluster = LargeGroup(MEMBERS, PARTITIONS, pieces)
-        inspection = Inspection(cluster, lambda: cluster.snapshot, NAME, timeout_s=PATIENCE_S)  # type: ignore[arg-type]
+        inspection = GroupInspection(cluster, lambda: cluster.snapshot, NAME, timeout_s=PATIENCE_S)  # type: ignore[arg-type]
     facts = await inspection.poll()
     with pieces.left_out():
         assert sum(part.lag for part in facts.parts) == PARTITIONS * (END - COMMITTED)

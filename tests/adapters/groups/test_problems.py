@@ -12,74 +12,85 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.groups.model import (
     GroupDescription,
     GroupDetail,
-    GroupListed,
-    GroupPart,
+    GroupListing,
+    GroupPartition,
     GroupType,
     LagStatus,
     Member,
-    Standing,
+    Stall,
 )
 from ktui.adapters.groups.problems import GroupProblems
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.model import About, Effect, Kind, Problem, Severity, key_of
+from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.problems.model import (
+    Problem,
+    ProblemImpact,
+    ProblemKind,
+    ProblemSubject,
+    Severity,
+    problem_key,
+)
 from tests.adapters.cluster.clusters import broker, topic
 
 NOW = 10_000.0
 MEMBER = Member("m", None, "reports-1", "10.0.0.7", {"orders": tuple(range(10))})
-LONG = Standing(600.0, 5.0)
+LONG = Stall(600.0, 5.0)
 
 
-def part(index: int = 0, status: LagStatus | None = LagStatus.STALLED, **changes: object) -> GroupPart:
+def part(index: int = 0, status: LagStatus | None = LagStatus.STALLED, **changes: object) -> GroupPartition:
     values: dict[str, object] = {
         "committed": 50, "end": 150, "member": MEMBER, "trend": 2.0, "status": status, "lag": 100, "start": 0,
         "lost": 0, "behind_s": 700.0, "standing": LONG, **changes,
     }  # fmt: skip
-    return GroupPart("orders", index, **values)  # type: ignore[arg-type]
+    return GroupPartition("orders", index, **values)  # type: ignore[arg-type]
 
 
-def detail(name: str, *parts: GroupPart, members: Sequence[Member] = (MEMBER,)) -> GroupDetail:
+def detail(name: str, *parts: GroupPartition, members: Sequence[Member] = (MEMBER,)) -> GroupDetail:
     seen = GroupDescription(name, "Stable" if members else "Empty", tuple(members), "range")
     at = NOW if members else None
     steady_since = NOW - 2_000 if members else None
     return GroupDetail(name, seen, parts, None, NOW, steady_since=steady_since, manned_at=at)
 
 
-def view(*details: GroupDetail, **changes: object) -> GroupsView:
-    listed = tuple(GroupListed(one.name, 1, GroupType.CLASSIC, "consumer", "Stable") for one in details)
+def view(*details: GroupDetail, **changes: object) -> GroupsSnapshot:
+    listed = tuple(GroupListing(one.name, 1, GroupType.CLASSIC, "consumer", "Stable") for one in details)
     values: dict[str, object] = {
         "is_listed": True, "listed": listed, "by_name": {one.name: one for one in listed},
         "details": {one.name: one for one in details}, **changes,
     }  # fmt: skip
-    return GroupsView(**values)  # type: ignore[arg-type]
+    return GroupsSnapshot(**values)  # type: ignore[arg-type]
 
 
 def found(*details: GroupDetail, snapshot: ClusterSnapshot | None = None) -> list[Problem]:
     return GroupProblems().detect(view(*details), snapshot or ClusterSnapshot())
 
 
-def kinds(*parts: GroupPart, members: Sequence[Member] = (MEMBER,)) -> list[tuple[Kind, Severity]]:
+def kinds(
+    *parts: GroupPartition, members: Sequence[Member] = (MEMBER,)
+) -> list[tuple[ProblemKind, Severity]]:
     return [(one.kind, one.severity) for one in found(detail("reports", *parts, members=members))]
 
 
 def test_a_stuck_group_tells_what_waits_and_since_when() -> None:
     (problem,) = found(detail("reports", part(0), part(1, LagStatus.OK, lag=3, standing=None, behind_s=1.0)))
     assert (problem.key, problem.severity, problem.since) == ("group-stuck:reports", Severity.RED, NOW - 600)
-    assert problem.effect == Effect(records=103, growth=4.0)
+    assert problem.effect == ProblemImpact(records=103, growth=4.0)
 
 
 def test_since_when_is_told_by_what_is_unread_where_no_commit_was_seen() -> None:
-    (problem,) = found(detail("reports", part(standing=Standing(600.0))))
+    (problem,) = found(detail("reports", part(standing=Stall(600.0))))
     assert problem.since == NOW - 700
 
 
 def test_the_kinds() -> None:
     amber, red = Severity.AMBER, Severity.RED
-    assert kinds(part(status=LagStatus.OPEN_TRANSACTION)) == [(Kind.OPEN_TRANSACTION, amber)]
-    assert kinds(part(lost=7)) == [(Kind.GROUP_LOSING_RECORDS, red), (Kind.GROUP_STUCK, red)]
-    assert kinds(part(status=LagStatus.WARNING, standing=None)) == [(Kind.GROUP_BEHIND, amber)]
+    assert kinds(part(status=LagStatus.OPEN_TRANSACTION)) == [(ProblemKind.OPEN_TRANSACTION, amber)]
+    assert kinds(part(lost=7)) == [(ProblemKind.GROUP_LOSING_RECORDS, red), (ProblemKind.GROUP_STUCK, red)]
+    assert kinds(part(status=LagStatus.WARNING, standing=None)) == [(ProblemKind.GROUP_BEHIND, amber)]
     assert kinds(part(status=LagStatus.WARNING, standing=None, behind_s=200.0)) == []
-    assert kinds(part(status=LagStatus.BEYOND_END, lag=None, behind_s=None)) == [(Kind.GROUP_STUCK, red)]
+    assert kinds(part(status=LagStatus.BEYOND_END, lag=None, behind_s=None)) == [
+        (ProblemKind.GROUP_STUCK, red)
+    ]
 
 
 def test_a_topic_that_a_group_reads_no_more_is_no_problem() -> None:
@@ -87,7 +98,7 @@ def test_a_topic_that_a_group_reads_no_more_is_no_problem() -> None:
     well = part(1, LagStatus.OK, lag=0, standing=None, behind_s=0.0)
     assert kinds(left, well) == []
     assert kinds(left, members=()) == []
-    assert kinds(replace(left, behind_s=4_000.0), members=()) == [(Kind.GROUP_BEHIND, Severity.NOTE)]
+    assert kinds(replace(left, behind_s=4_000.0), members=()) == [(ProblemKind.GROUP_BEHIND, Severity.NOTE)]
 
 
 def cluster(gone_since: float | None = None, isr: Sequence[int] = (1,)) -> ClusterSnapshot:
@@ -102,24 +113,24 @@ def cluster(gone_since: float | None = None, isr: Sequence[int] = (1,)) -> Clust
 
 @pytest.mark.parametrize(("gone_since", "is_why"), [(NOW - 610, True), (NOW - 60, False)])
 def test_a_broker_that_went_before_explains_a_stuck_group(gone_since: float, is_why: bool) -> None:
-    seen = ProblemWatch().check(cluster(gone_since), view(detail("reports", part())), now=NOW)
+    seen = ProblemDetector().check(cluster(gone_since), view(detail("reports", part())), now=NOW)
     explained = seen.by_key["group-stuck:reports"].explained_by
     assert explained == ("broker-missing:3" if is_why else None)
 
 
 def test_a_broker_without_which_all_goes_on_explains_no_stuck_group() -> None:
     """It may be away for days, and would hide each group that gets stuck meanwhile."""
-    seen = ProblemWatch().check(cluster(NOW - 610, isr=(1, 2)), view(detail("reports", part())), now=NOW)
+    seen = ProblemDetector().check(cluster(NOW - 610, isr=(1, 2)), view(detail("reports", part())), now=NOW)
     assert [problem.key for problem in seen.counted_problems] == ["group-stuck:reports", "broker-missing:3"]
 
 
 def test_the_connector_that_reads_by_it_explains_it() -> None:
-    key = key_of(Kind.TASK_FAILED, About(connector="files"))
+    key = problem_key(ProblemKind.TASK_FAILED, ProblemSubject(connector="files"))
     told = GroupProblems().detect(view(detail("connect-files", part())), cluster(), {"connect-files": (key,)})
     assert key in told[0].may_follow_from
 
 
-def is_known(*views: GroupsView) -> bool:
+def is_known(*views: GroupsSnapshot) -> bool:
     """After the last of them."""
     rules = GroupProblems()
     for one in views:
@@ -140,11 +151,11 @@ def test_what_is_hidden_is_not_known_once() -> None:
     hidden = replace(detail("hidden"), is_partial=True, reason="needs Describe on Topic")
     assert is_known(view(well))
     assert is_known(EMPTY_GROUPS)
-    assert not is_known(GroupsView())
+    assert not is_known(GroupsSnapshot())
     assert not is_known(view(well, hidden))
     assert not is_known(view(well, stale_coordinators=frozenset({1})))
     assert not is_known(view(well, replace(well, name="late", parts=(part(status=None),)), watched_s=5.0))
-    seen = ProblemWatch().check(cluster(), view(hidden, replace(hidden, name="too")), now=NOW)
+    seen = ProblemDetector().check(cluster(), view(hidden, replace(hidden, name="too")), now=NOW)
     assert seen.not_known.count("groups") == 1
 
 

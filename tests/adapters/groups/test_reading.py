@@ -10,7 +10,7 @@ import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.groups.book import GroupStore
-from ktui.adapters.groups.model import GroupDetail, GroupListed, GroupType
+from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupType
 from ktui.adapters.groups.past.partition_of import OFFSETS
 from ktui.adapters.groups.reading import read_groups
 from tests.adapters.changes.answering_link import AnsweringLink
@@ -32,7 +32,7 @@ class Coordinator(AnsweringLink):
             ApiKey.OFFSET_FETCH: self._offsets,
             ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS: self._share_offsets,
         })  # fmt: skip
-        self.listed = GroupListed("g", 1, kind, "consumer", "Stable" if held else "Empty")
+        self.listed = GroupListing("g", 1, kind, "consumer", "Stable" if held else "Empty")
         self.committed, self.held, self.visible = committed, held, visible
 
     async def detail(self) -> GroupDetail:

@@ -3,18 +3,18 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.groups import lag
-from ktui.adapters.groups.lag import WINDOW_S, Sample, Series
-from ktui.adapters.groups.model import STILL, GroupPart, LagStatus, Pace
-from ktui.adapters.groups.ranges import WATCHED_S, EndTimes, Ranges, Written
+from ktui.adapters.groups.lag import WINDOW_S, LagSeries, Sample
+from ktui.adapters.groups.model import NO_THROUGHPUT, GroupPartition, GroupThroughput, LagStatus
+from ktui.adapters.groups.ranges import END_HISTORY_S, EndTimes, OffsetRangeCache, WriteTimeEstimate
 from ktui.adapters.groups.unread import FirstRecord
 
 
-def shown(*told: tuple[float, int, int]) -> GroupPart:
+def shown(*told: tuple[float, int, int]) -> GroupPartition:
     """Of samples: when, committed, end."""
-    series = Series()
+    series = LagSeries()
     for at, committed, end in told:
         series.add(Sample(at, committed, end, end - committed, 0))
-    return series.part(("t", 0), None, Ranges(), is_held=True)
+    return series.part(("t", 0), None, OffsetRangeCache(), is_held=True)
 
 
 def test_the_trend_is_that_of_the_window() -> None:
@@ -39,29 +39,29 @@ def test_what_is_read_up_has_a_trend_too() -> None:
 
 def test_the_pace_is_known_when_it_was_watched_for_longer_than_between_two_commits() -> None:
     assert shown((0, 0, 100), (10, 50, 200)).pace is None
-    assert shown((0, 0, 100), (50, 100, 600)).pace == Pace(2.0, 10.0)
-    assert shown((0, 0, 100), (50, 600, 600)).pace == Pace(12.0, 10.0)
-    assert shown((0, 600, 600), (50, 600, 600)).pace is STILL
+    assert shown((0, 0, 100), (50, 100, 600)).pace == GroupThroughput(2.0, 10.0)
+    assert shown((0, 0, 100), (50, 600, 600)).pace == GroupThroughput(12.0, 10.0)
+    assert shown((0, 600, 600), (50, 600, 600)).pace is NO_THROUGHPUT
     assert shown((0, 100, 600), (50, 50, 600)).pace is None
 
 
 def test_where_only_the_end_of_a_transaction_is_left_there_never_was_a_lag() -> None:
-    series = Series()
+    series = LagSeries()
     for at in (0, 30, 60):
         series.add(Sample(at, 5, 6, 1, 0))
     assert series.next_fetch_offset(None) == 5
     series.set_first_record(FirstRecord(6, None, 6))
-    part = series.part(("t", 0), None, Ranges(), is_held=True)
+    part = series.part(("t", 0), None, OffsetRangeCache(), is_held=True)
     assert (part.lag, part.trend) == (0, 0.0)
 
 
 def test_who_stands_still_is_looked_at_although_the_age_is_known(monkeypatch: pytest.MonkeyPatch) -> None:
     """What was written while we watched may be the end of a transaction, too."""
     monkeypatch.setattr(lag.time, "monotonic", lambda: 40.0)
-    series, asked = Series(), []
+    series, asked = LagSeries(), []
     for at in (0, 10, 40):
         series.add(Sample(at, 5, 6, 1, 0))
-        asked.append(series.next_fetch_offset(Written(0.0, 5.0)))
+        asked.append(series.next_fetch_offset(WriteTimeEstimate(0.0, 5.0)))
     assert asked == [None, None, 5]
 
 
@@ -70,12 +70,12 @@ def test_a_producer_does_not_change_the_age_that_was_watched(
     monkeypatch: pytest.MonkeyPatch, stamp_s: int
 ) -> None:
     monkeypatch.setattr(lag.time, "monotonic", lambda: 40.0)
-    series = Series()
+    series = LagSeries()
     for at in (0, 10, 40):
         series.add(Sample(at, 5, 9, 4, 0))
-    assert series.next_fetch_offset(Written(0.0, 5.0)) == 5
+    assert series.next_fetch_offset(WriteTimeEstimate(0.0, 5.0)) == 5
     series.set_first_record(FirstRecord(5, round(1000 * (lag.time.time() + stamp_s)), 9))
-    assert series.part(("t", 0), None, Ranges(), is_held=True).behind_s == 40
+    assert series.part(("t", 0), None, OffsetRangeCache(), is_held=True).behind_s == 40
 
 
 @pytest.mark.parametrize(
@@ -86,28 +86,28 @@ def test_a_producer_does_not_change_the_age_that_was_watched(
 def test_without_read_one_last_offset_may_be_the_end_of_a_transaction(
     first_end: int, end: int, status: LagStatus
 ) -> None:
-    series = Series()
+    series = LagSeries()
     series.add(Sample(0, 5, first_end, first_end - 5, 0))
     for at in range(20, 600, 20):
         series.add(Sample(at, 5, end, end - 5, 0))
     assert series.next_fetch_offset(None) == 5
     series.set_first_record(FirstRecord(5, None, None))
-    part = series.part(("t", 0), None, Ranges(), is_held=True)
+    part = series.part(("t", 0), None, OffsetRangeCache(), is_held=True)
     assert (part.status, part.lag) == (status, end - 5)
 
 
 def test_who_may_not_read_a_record_seldom_asks_again(monkeypatch: pytest.MonkeyPatch) -> None:
     now = 1_000.0
     monkeypatch.setattr(lag.time, "monotonic", lambda: now)
-    readable, denied = Series(), Series()
+    readable, denied = LagSeries(), LagSeries()
     for series, stable in ((readable, 9), (denied, None)):
         series.add(Sample(now, 5, 9, 4, 0))
         assert series.next_fetch_offset(None) == 5
         series.set_first_record(FirstRecord(5, None, stable))
         assert series.next_fetch_offset(None) is None
-    now += lag.READ_AGAIN_S
+    now += lag.REFETCH_INTERVAL_S
     assert (readable.next_fetch_offset(None), denied.next_fetch_offset(None)) == (5, None)
-    now += lag.DENIED_AGAIN_S
+    now += lag.DENIED_RETRY_INTERVAL_S
     assert denied.next_fetch_offset(None) == 5
 
 
@@ -116,13 +116,13 @@ def test_what_was_passed_over_once_stays_behind(monkeypatch: pytest.MonkeyPatch,
     """The end of a transaction at 5, then an open one at 6, or aborted ones of which the first part was read."""
     now = 1_000.0
     monkeypatch.setattr(lag.time, "monotonic", lambda: now)
-    series = Series()
+    series = LagSeries()
     series.add(Sample(now, 5, 9, 4, 0))
     for asked, found in ((5, 6), (6, place)):
         assert series.next_fetch_offset(None) == asked
         series.set_first_record(FirstRecord(found, None, 6))
         assert (series.first_unread, series.is_blocked_by_transaction) == (found, True)
-        now += lag.READ_AGAIN_S
+        now += lag.REFETCH_INTERVAL_S
 
 
 def test_another_topic_of_that_name_begins_anew() -> None:
@@ -137,8 +137,8 @@ def test_when_offsets_were_written_as_far_as_the_end_was_watched() -> None:
     assert times.written(150) == (35, 10)
     assert times.written(200) == (40, 10)
     assert times.written(300) is None
-    times.add(900, WATCHED_S + 45)
+    times.add(900, END_HISTORY_S + 45)
     assert times.written(150) is None
     assert times.written(250) == (45, 10)
-    times.add(5, WATCHED_S + 50)
+    times.add(5, END_HISTORY_S + 50)
     assert times.written(250) is None

@@ -9,18 +9,23 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.steps import at_once
-from ktui.adapters.groups.attendance import attendance
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.attendance import membership_times
 from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.model import Committed, GroupDescription, GroupDetail, LagStatus
 from ktui.adapters.groups.past.commits import Commits
-from ktui.adapters.groups.past.habits import MOST_STOPPED, Habits, HabitTurns, last_active
-from ktui.adapters.groups.past.model import GroupPast
-from ktui.adapters.groups.reading import GroupTold
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.limits import OwnLimits
-from ktui.adapters.problems.model import Kind, Severity
-from ktui.tui.problems.words import what
+from ktui.adapters.groups.past.habits import (
+    MAX_STOPPED_GROUPS,
+    CommitPatternQueue,
+    GroupCommitPatterns,
+    last_active,
+)
+from ktui.adapters.groups.past.model import GroupLog
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import ProblemKind, Severity
+from ktui.tui.problems.words import problem_title
 from tests.adapters.groups.test_problems import NOW, detail, found, part, view
 from tests.adapters.groups.watched_group import WatchedGroup, end_at
 
@@ -33,7 +38,7 @@ def empty(left_s: float | None, behind_s: float = 2 * HOUR_S, lost: int = 0) -> 
     return replace(detail("g", unread, members=()), manned_at=None if left_s is None else NOW - left_s)
 
 
-def kinds(group: GroupDetail) -> list[tuple[Kind, Severity]]:
+def kinds(group: GroupDetail) -> list[tuple[ProblemKind, Severity]]:
     return [(one.kind, one.severity) for one in found(group)]
 
 
@@ -49,9 +54,9 @@ def test_crashed_consumers_are_critical_from_five_minutes_until_they_return(
     checks = list(group.watch(5_300.0))
     assert not any(problems for at, problems in checks if not 380 <= at < 5_000)
     down = [problems for at, problems in checks if 430 < at < 5_000]
-    assert {tuple((what(one), one.severity, one.since) for one in problems) for problems in down} == {
-        (("group g has no consumers", Severity.RED, 100_080),)
-    }
+    assert {
+        tuple((problem_title(one), one.severity, one.since) for one in problems) for problems in down
+    } == {(("group g has no consumers", Severity.RED, 100_080),)}
 
 
 def test_a_group_that_commits_without_members_is_critical_only_once_the_commits_stop(
@@ -70,7 +75,7 @@ def test_a_group_that_commits_without_members_is_critical_only_once_the_commits_
 
 
 def test_lost_records_of_a_crashed_group_are_a_problem_of_their_own() -> None:
-    problems = ProblemWatch().check(ClusterSnapshot(), view(empty(DAY_S, lost=50_000)), now=NOW)
+    problems = ProblemDetector().check(ClusterSnapshot(), view(empty(DAY_S, lost=50_000)), now=NOW)
     assert [(one.key, one.effect.lost) for one in problems.counted_problems] == [
         ("group-losing-records:g", 50_000),
         ("group-behind:g", None),
@@ -79,23 +84,27 @@ def test_lost_records_of_a_crashed_group_are_a_problem_of_their_own() -> None:
 
 @pytest.mark.parametrize("left_s", [None, 30 * DAY_S])
 def test_an_abandoned_group_is_only_a_note(left_s: float | None) -> None:
-    assert kinds(empty(left_s, lost=50_000)) == [(Kind.GROUP_BEHIND, Severity.NOTE)]
+    assert kinds(empty(left_s, lost=50_000)) == [(ProblemKind.GROUP_BEHIND, Severity.NOTE)]
 
 
 def test_lost_records_count_if_the_log_shows_recent_activity() -> None:
     unseen = empty(None, lost=7)
-    assert kinds(replace(unseen, stopped_at=NOW - HOUR_S)) == [(Kind.GROUP_LOSING_RECORDS, Severity.RED)]
-    assert kinds(replace(unseen, stopped_at=NOW - 2 * DAY_S)) == [(Kind.GROUP_BEHIND, Severity.NOTE)]
+    assert kinds(replace(unseen, stopped_at=NOW - HOUR_S)) == [
+        (ProblemKind.GROUP_LOSING_RECORDS, Severity.RED)
+    ]
+    assert kinds(replace(unseen, stopped_at=NOW - 2 * DAY_S)) == [(ProblemKind.GROUP_BEHIND, Severity.NOTE)]
 
 
-@pytest.mark.parametrize(("topic_idle_s", "expected"), [(5.0, [Kind.GROUP_LOSING_RECORDS]), (DAY_S, [])])
+@pytest.mark.parametrize(
+    ("topic_idle_s", "expected"), [(5.0, [ProblemKind.GROUP_LOSING_RECORDS]), (DAY_S, [])]
+)
 def test_old_offsets_of_a_group_without_members_are_no_loss(
-    topic_idle_s: float, expected: list[Kind]
+    topic_idle_s: float, expected: list[ProblemKind]
 ) -> None:
     """A job that assigns partitions itself still commits on `orders`, but may have dropped `old`."""
     now, old, orders = time.time(), ("old", 0), ("orders", 0)
     store, offsets = GroupStore(), {old: Committed(5), orders: Committed(9)}
-    store.take_groups({"g": GroupTold(GroupDescription("g", "Empty", (), ""), offsets)}, now + 400)
+    store.take_groups({"g": GroupReport(GroupDescription("g", "Empty", (), ""), offsets)}, now + 400)
     for _ in range(2):
         ends = dict.fromkeys(offsets, (9, time.monotonic()))
         store.take_ends(store.committed(["g"]), offsets, ends, {old: 9, orders: 0})
@@ -103,7 +112,11 @@ def test_old_offsets_of_a_group_without_members_are_no_loss(
         key: Commits(array("q", [round(1000 * at)]), array("q", [offsets[key].offset]))
         for key, at in ((old, now - topic_idle_s), (orders, now))
     }
-    at_once(store.commit_patterns_in_steps("g", Habits({}, last_active=last_active(GroupPast("g", commits)))))
+    run_steps_sync(
+        store.commit_patterns_in_steps(
+            "g", GroupCommitPatterns({}, last_active=last_active(GroupLog("g", commits)))
+        )
+    )
     store.take_records((), {})
     assert [kind for kind, _ in kinds(store.view.details["g"])] == expected
 
@@ -117,8 +130,8 @@ def test_offsets_on_a_topic_that_the_members_no_longer_read_do_not_count() -> No
     [(HOUR_S, HOUR_S, False), (DAY_S, HOUR_S, False), (HOUR_S, DAY_S, False), (DAY_S, DAY_S, True)],
 )
 def test_the_limit_of_a_batch_job_applies(left_s: float, behind_s: float, is_problem: bool) -> None:
-    watch = ProblemWatch()
-    watch.limits = OwnLimits(groups=(("g", 12 * HOUR_S),))
+    watch = ProblemDetector()
+    watch.limits = ProblemLimits(groups=(("g", 12 * HOUR_S),))
     assert (
         bool(watch.check(ClusterSnapshot(), view(empty(left_s, behind_s)), now=NOW).counted_problems)
         is is_problem
@@ -131,7 +144,7 @@ def test_a_stopped_group_is_not_dated_by_its_next_record() -> None:
 
 
 def test_the_log_of_a_stopped_group_is_read_once_and_after_those_of_stuck_groups() -> None:
-    turns, order = HabitTurns(), []
+    turns, order = CommitPatternQueue(), []
     for _ in range(3):
         turns.offer([empty(None), detail("stuck", part())])
         order.append(turns.next())
@@ -139,8 +152,8 @@ def test_the_log_of_a_stopped_group_is_read_once_and_after_those_of_stuck_groups
 
 
 def test_deleted_groups_make_room_for_other_stopped_groups() -> None:
-    turns = HabitTurns()
-    turns.offer(replace(empty(None), name=f"deleted-{number}") for number in range(MOST_STOPPED))
+    turns = CommitPatternQueue()
+    turns.offer(replace(empty(None), name=f"deleted-{number}") for number in range(MAX_STOPPED_GROUPS))
     turns.keep_only({"g"})
     turns.offer([empty(None)])
     assert [turns.next(), turns.next()] == ["g", None]
@@ -149,5 +162,5 @@ def test_deleted_groups_make_room_for_other_stopped_groups() -> None:
 def test_a_group_that_an_old_broker_lists_without_a_state_did_not_crash() -> None:
     listed = replace(view(empty(None)).listed[0], state=None)
     assumed = GroupDetail("g", read_at=NOW, manned_at=NOW)
-    described = GroupTold(GroupDescription("g", "Empty", (), ""), {})
-    assert attendance(described, listed, assumed, NOW + 5).manned_at is None
+    described = GroupReport(GroupDescription("g", "Empty", (), ""), {})
+    assert membership_times(described, listed, assumed, NOW + 5).manned_at is None

@@ -10,7 +10,7 @@ from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.requests.fetch_wire import API_KEY
 from ktui.adapters.client.retries import NO_RETRY
-from ktui.adapters.cluster.partitions import Partition, table_of
+from ktui.adapters.cluster.partitions import Partition, build_table
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.groups.model import PartitionOffset
@@ -72,7 +72,7 @@ def one(first: int, *times: int, size: int = 10, **given: int) -> bytes:
 
 
 TOPICS = TopicMap.of(
-    [Topic("t", None, False, table_of([Partition(n, 1, 1, (1,), (1,), (), -1) for n in range(3)]))]
+    [Topic("t", None, False, build_table([Partition(n, 1, 1, (1,), (1,), (), -1) for n in range(3)]))]
 )
 
 

@@ -14,11 +14,11 @@ from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups import group_lists, lag, one_look, rounds
 from ktui.adapters.groups import watcher as watch_module
 from ktui.adapters.groups.jobs import CoordinatorJob, JobKind
-from ktui.adapters.groups.model import GroupListed, GroupType
+from ktui.adapters.groups.model import GroupListing, GroupType
 from ktui.adapters.groups.one_look import GroupReader
 from ktui.adapters.groups.reading import read_groups
-from ktui.adapters.groups.view import NOTHING, GroupsView, Wanted
-from ktui.adapters.groups.watcher import GroupWatch
+from ktui.adapters.groups.view import NO_INTEREST, GroupInterest, GroupsSnapshot
+from ktui.adapters.groups.watcher import GroupPoller
 from tests.adapters.changes.answering_link import AnsweringLink
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import running
@@ -48,12 +48,12 @@ async def until(condition: Callable[[], bool]) -> None:
 
 @asynccontextmanager
 async def watching(
-    *coordinators: Coordinator, on_view: Callable[[GroupsView], None] = lambda view: None
-) -> AsyncIterator[GroupWatch]:
+    *coordinators: Coordinator, on_view: Callable[[GroupsSnapshot], None] = lambda view: None
+) -> AsyncIterator[GroupPoller]:
     async with running(*coordinators):
         brokers = {number: one.address for number, one in enumerate(coordinators, 1)}
         pool, snapshot = pool_of(brokers), snapshot_of(brokers)
-        watch = GroupWatch(pool, lambda: snapshot, on_view)
+        watch = GroupPoller(pool, lambda: snapshot, on_view)
         task = asyncio.create_task(watch.run())
         try:
             yield watch
@@ -72,39 +72,39 @@ async def test_of_ten_thousand_groups_only_those_in_sight_are_asked_for() -> Non
     async with watching(one, two) as watch:
         await asyncio.sleep(0)
         assert (one.keys(), two.keys()) == ([], [])
-        watch.set_interest(Wanted(has_list=True))
+        watch.set_interest(GroupInterest(has_list=True))
         await until(lambda: watch.view.is_listed)
         assert len(watch.view.listed) == 10_000
         assert (one.keys(), two.keys()) == ([LIST], [LIST])
         page = frozenset(names(4_990, 20))
-        watch.set_interest(Wanted(has_list=True, groups=page))
+        watch.set_interest(GroupInterest(has_list=True, groups=page))
         await until(lambda: {n for n, d in watch.view.details.items() if d.lag == LAG} == page)
         for coordinator in (one, two):
             mine = sorted(page & set(coordinator.names))
             assert sorted(coordinator.described) == sorted(coordinator.fetched) == mine
             assert coordinator.keys().count(DESCRIBE) == coordinator.keys().count(OFFSET_FETCH) == 1
         # A step down asks for the row that came into sight, and for no other again.
-        watch.set_interest(Wanted(has_list=True, groups=frozenset(names(4_991, 20))))
+        watch.set_interest(GroupInterest(has_list=True, groups=frozenset(names(4_991, 20))))
         await until(lambda: "group-05010" in watch.view.details)
         assert two.described["group-05010"] == 1
         assert set(one.described.values()) == set(two.described.values()) == {1}
 
 
 async def test_the_screen_is_told_when_more_is_known() -> None:
-    told: list[GroupsView] = []
+    told: list[GroupsSnapshot] = []
     async with watching(Coordinator(names(0, 3)), Coordinator(names(3, 3)), on_view=told.append) as watch:
-        watch.set_interest(Wanted(has_list=True))
+        watch.set_interest(GroupInterest(has_list=True))
         await until(lambda: bool(told) and len(told[-1].listed) == 6)
-        watch.set_interest(Wanted(True, frozenset(names(0, 6))))
+        watch.set_interest(GroupInterest(True, frozenset(names(0, 6))))
         await until(lambda: [detail.lag for detail in told[-1].details.values()] == [LAG] * 6)
 
 
 async def test_nothing_is_asked_while_nothing_is_looked_at() -> None:
     coordinator = Coordinator(names(0, 3))
     async with watching(coordinator) as watch:
-        watch.set_interest(Wanted(True, frozenset(names(0, 3))))
+        watch.set_interest(GroupInterest(True, frozenset(names(0, 3))))
         await until(lambda: len(watch.view.details) == 3)
-        watch.set_interest(NOTHING)
+        watch.set_interest(NO_INTEREST)
         watch.refresh()
         await asyncio.sleep(3 * watch_module.STEP_S)
         asked = len(coordinator.asked)
@@ -115,12 +115,12 @@ async def test_nothing_is_asked_while_nothing_is_looked_at() -> None:
 async def test_a_coordinator_that_hangs_delays_only_its_own_groups(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(watch_module, "ANSWER_S", 0.5)
-    monkeypatch.setattr(watch_module, "LIST_S", 0.5)
+    monkeypatch.setattr(watch_module, "RESPONSE_TIMEOUT_S", 0.5)
+    monkeypatch.setattr(watch_module, "LIST_INTERVAL_S", 0.5)
     one, two = Coordinator(names(0, 2)), Coordinator(names(2, 2))
     two.is_hung = True
     async with watching(one, two) as watch:
-        watch.set_interest(Wanted(True, frozenset(names(0, 4))))
+        watch.set_interest(GroupInterest(True, frozenset(names(0, 4))))
         await until(lambda: len(watch.view.details) == 2)
         assert [group.name for group in watch.view.listed] == names(0, 2)
         await until(lambda: watch.view.is_listed)
@@ -135,7 +135,7 @@ async def test_a_coordinator_that_hangs_delays_only_its_own_groups(
 async def test_what_is_known_of_a_group_stays_until_its_new_coordinator_is_found() -> None:
     coordinator = Coordinator(["g"])
     async with watching(coordinator) as watch:
-        watch.set_interest(Wanted(True, frozenset({"g"})))
+        watch.set_interest(GroupInterest(True, frozenset({"g"})))
         await until(lambda: "g" in watch.view.details and watch.view.details["g"].lag == LAG)
         moved = [{"group_id": "g", "error_code": ErrorCode.NOT_COORDINATOR}]
         coordinator.answers[DESCRIBE] = NO_TAGS + response(DESCRIBE, 5, {"groups": moved})
@@ -151,11 +151,11 @@ async def test_a_group_stays_on_the_screen_while_its_coordinator_changes(
 ) -> None:
     for module in (group_lists, watch_module):
         monkeypatch.setattr(module, "SETTLES_S", 0.05)
-    monkeypatch.setattr(watch_module, "ANSWER_S", 0.5)
+    monkeypatch.setattr(watch_module, "RESPONSE_TIMEOUT_S", 0.5)
     one, two, three = Coordinator(["g"]), Coordinator([]), Coordinator([])
-    told: list[GroupsView] = []
+    told: list[GroupsSnapshot] = []
     async with watching(one, two, three, on_view=told.append) as watch:
-        watch.set_interest(Wanted(True, frozenset({"g"})))
+        watch.set_interest(GroupInterest(True, frozenset({"g"})))
         await until(lambda: "g" in watch.view.details and watch.view.details["g"].lag == LAG)
         await until(lambda: watch.view.is_listed)
         told.clear()
@@ -175,9 +175,9 @@ async def test_groups_are_watched_that_nobody_looks_at(
     monkeypatch: pytest.MonkeyPatch, most_partitions: int
 ) -> None:
     """Large ones by the dozen."""
-    monkeypatch.setattr(watch_module, "MOST_PARTITIONS", most_partitions)
+    monkeypatch.setattr(watch_module, "MAX_PARTITIONS_PER_REQUEST", most_partitions)
     monkeypatch.setattr(rounds, "START_S", 0.0)
-    monkeypatch.setattr(watch_module, "ANSWER_S", 0.5)
+    monkeypatch.setattr(watch_module, "RESPONSE_TIMEOUT_S", 0.5)
     monkeypatch.setattr(watch_module, "IDLE_STEP_S", 0.05)
     for name in ("LEAST_ROUND_S", "LATE_ROUND_S"):
         monkeypatch.setattr(watch_module, name, 3_600.0)
@@ -198,7 +198,7 @@ async def test_a_group_out_of_sight_that_stands_still_is_looked_at_more_closely(
 ) -> None:
     """Who reads it, and since when its first unread record waits; of one that nobody reads that can wait."""
     monkeypatch.setattr(rounds, "START_S", 0.0)
-    monkeypatch.setattr(lag, "LEAST_S", 0.05)
+    monkeypatch.setattr(lag, "MIN_WINDOW_S", 0.05)
     for name in ("LEAST_ROUND_S", "LATE_ROUND_S", "IDLE_STEP_S"):
         monkeypatch.setattr(watch_module, name, 0.1)
     coordinator = Coordinator(["left", "read"])
@@ -222,9 +222,9 @@ async def test_lag_is_unknown_while_a_leader_does_not_say_where_its_partitions_e
         raise NoResponseError("broker 1 did not answer")
 
     async with watching(Coordinator(["g"])) as watch:
-        watch.set_interest(Wanted(True, frozenset({"g"})))
+        watch.set_interest(GroupInterest(True, frozenset({"g"})))
         await until(lambda: "g" in watch.view.details and watch.view.details["g"].lag == LAG)
-        monkeypatch.setattr(watch_module, "ranges_of_late", silent)
+        monkeypatch.setattr(watch_module, "fetch_lagging_ranges", silent)
         watch.refresh()
         await until(lambda: bool(watch.view.faults))
         assert watch.view.details["g"].lag is None
@@ -234,13 +234,13 @@ async def test_the_readers_of_a_topic_are_found_among_many_groups() -> None:
     readers = frozenset(names(150, 3))
     one, two = Coordinator(names(0, 250), readers=readers), Coordinator(names(250, 10), readers=frozenset())
     async with watching(one, two) as watch:
-        watch.set_interest(Wanted(has_list=True, topic=TOPIC))
+        watch.set_interest(GroupInterest(has_list=True, topic=TOPIC))
         await until(lambda: watch.view.readers is not None and watch.view.readers.is_complete)
         told = watch.view.readers
         assert told is not None
         assert (told.names, told.asked, told.of) == (readers, 260, 260)
         assert one.keys().count(OFFSET_FETCH) == 3
-        watch.set_interest(Wanted(has_list=True))
+        watch.set_interest(GroupInterest(has_list=True))
         await until(lambda: watch.view.readers is None)
 
 
@@ -265,7 +265,7 @@ async def test_once_for_a_command() -> None:
 async def test_records_are_read_of_the_groups_with_the_most_lag_alone(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(one_look, "MOST_READ", 2)
+    monkeypatch.setattr(one_look, "MAX_TIME_LAG_GROUPS", 2)
     one = Coordinator(names(0, 5))
     async with running(one):
         brokers = {1: one.address}
@@ -282,7 +282,7 @@ async def test_a_broker_that_is_back_has_no_fault_for_what_it_is_not_asked_any_m
         for kind in (JobKind.GROUPS, JobKind.ENDS, JobKind.RECORDS, JobKind.READERS):
             watch._handle_job_failed(CoordinatorJob(kind, 2), "connection refused")
         assert len(watch.view.faults) == 4
-        watch.set_interest(Wanted(has_list=True, groups=frozenset(names(0, 1))))
+        watch.set_interest(GroupInterest(has_list=True, groups=frozenset(names(0, 1))))
         await until(lambda: watch.view.is_listed)
         await until(lambda: watch.view.faults == ())
 
@@ -297,7 +297,7 @@ async def test_members_of_streams_groups_hold_no_partition_that_their_topic_lack
         ApiKey.STREAMS_GROUP_DESCRIBE: lambda _: {"groups": [group]},
         ApiKey.OFFSET_FETCH: lambda _: {"groups": [{"group_id": "g", "topics": []}]},
     })  # fmt: skip
-    listed = GroupListed("g", 1, GroupType.STREAMS, "streams", "Stable")
+    listed = GroupListing("g", 1, GroupType.STREAMS, "streams", "Stable")
     seen = (await read_groups(link, [listed], snapshot_of({}).topics))["g"].seen
     assert seen is not None
     assert seen.members[0].assigned == {TOPIC: (0, 1, 2), "unseen": (0, 1, 2, 3, 4)}

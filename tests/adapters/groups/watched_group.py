@@ -10,25 +10,29 @@ from typing import Final
 import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.steps import at_once
+from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups import book as book_module
 from ktui.adapters.groups import lag as lag_module
 from ktui.adapters.groups.book import GroupStore
-from ktui.adapters.groups.judgement import is_late_since_ever, may_be_stuck
+from ktui.adapters.groups.judgement import may_be_stuck, needs_record_timestamps
 from ktui.adapters.groups.model import (
     Committed,
     GroupDescription,
     GroupDetail,
-    GroupListed,
+    GroupListing,
     GroupType,
     Member,
 )
 from ktui.adapters.groups.past.commits import Commits
-from ktui.adapters.groups.past.habits import Habits, HabitTurns, habits
-from ktui.adapters.groups.past.model import GroupPast
+from ktui.adapters.groups.past.habits import (
+    CommitPatternQueue,
+    GroupCommitPatterns,
+    commit_patterns_by_partition,
+)
+from ktui.adapters.groups.past.model import GroupLog
 from ktui.adapters.groups.problems import GroupProblems
-from ktui.adapters.groups.reading import GroupTold
-from ktui.adapters.groups.rounds import LATE_ROUND_S, LEAST_ROUND_S
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.rounds import MIN_CYCLE_S, PRIORITY_CYCLE_S
 from ktui.adapters.groups.unread import FirstRecord
 from ktui.adapters.problems.model import Problem
 
@@ -72,7 +76,7 @@ class WatchedGroup:
         `ahead_s`: how far the clock of the producer is ahead.
         """
         self._ahead_s = ahead_s
-        self._has_log, self._log_s, self._turns = has_log, log_s, HabitTurns()
+        self._has_log, self._log_s, self._turns = has_log, log_s, CommitPatternQueue()
         self.logs_read = 0
         self.clock = Clock()
         patch.setattr(book_module, "time", self.clock)
@@ -88,7 +92,7 @@ class WatchedGroup:
         while at <= until:
             yield at, self._look(at, is_close=is_late)
             is_late = may_be_stuck(self.detail)
-            at += LATE_ROUND_S if is_late else LEAST_ROUND_S
+            at += PRIORITY_CYCLE_S if is_late else MIN_CYCLE_S
 
     def status(self, at: float, watched_s: float = 30.0) -> tuple[list[Problem], bool]:
         """What a command says that watches it for so long, and whether it knows how the group is."""
@@ -107,30 +111,36 @@ class WatchedGroup:
         members = tuple(Member(name, None, "c", "h", {KEY[0]: (KEY[1],)}) for name in self._members(at))
         state = "Stable" if members else "Empty"
         book = self._book
-        book.take_list(1, (GroupListed("g", 1, GroupType.CLASSIC, "consumer", state),), [1])
+        book.take_list(1, (GroupListing("g", 1, GroupType.CLASSIC, "consumer", state),), [1])
         seen = GroupDescription("g", state, members, "range") if is_close else None
-        told = GroupTold(seen, {KEY: Committed(self._reads(at))})
+        told = GroupReport(seen, {KEY: Committed(self._reads(at))})
         book.take_groups({"g": told}, now, shows=False)
         end = round(PER_S * (at + 10_000))
         book.take_ends(book.committed(["g"]), [KEY], {KEY: (end, now)}, {KEY: 0})
         for place in (
-            book.offsets_to_fetch(["g"]) if is_close or is_late_since_ever(book.view.details["g"]) else ()
+            book.offsets_to_fetch(["g"])
+            if is_close or needs_record_timestamps(book.view.details["g"])
+            else ()
         ):
             written_ms = round(1000 * (self._begins + place.offset / PER_S - 10_000 + self._ahead_s))
             book.take_records(["g"], {place: FirstRecord(place.offset, written_ms, end)})
         self._turns.offer(book.view.details.values())
         if self._has_log and self._turns.next():
-            at_once(book.commit_patterns_in_steps("g", Habits(habits(self._log(at)))))
+            run_steps_sync(
+                book.commit_patterns_in_steps(
+                    "g", GroupCommitPatterns(commit_patterns_by_partition(self._log(at)))
+                )
+            )
             book.take_records((), {})
         return self._rules.detect(book.view, ClusterSnapshot())
 
-    def _log(self, now: float) -> GroupPast:
+    def _log(self, now: float) -> GroupLog:
         """It commits each second, be it the same again."""
         self.logs_read += 1
         seconds = range(round(now) - self._log_s, int(now) + 1)
         times = array("q", (round(1000 * (self._begins + at)) for at in seconds))
         commits = Commits(times, array("q", map(self._reads, seconds)))
-        return GroupPast("g", {KEY: commits}, whole_from=times[0], read_at=times[-1])
+        return GroupLog("g", {KEY: commits}, whole_from=times[0], read_at=times[-1])
 
 
 def end_at(at: float) -> int:

@@ -4,21 +4,21 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.common.errors import (
-    ConnectFailed,
-    ConnectionBroke,
+    AllAddressesFailedError,
+    ConnectError,
+    ConnectionLostError,
     ConnectStep,
-    NobodyReached,
     ProtocolError,
-    ZooKeeperFailed,
+    ZooKeeperConnectError,
 )
-from ktui.adapters.live.advice import advice, with_advice
+from ktui.adapters.live.advice import connection_advice, with_advice
 
 
 @pytest.mark.parametrize("step", list(ConnectStep))
 def test_every_step_has_something_to_try(step: ConnectStep) -> None:
-    assert advice(step, "some reason")
+    assert connection_advice(step, "some reason")
 
 
 @pytest.mark.parametrize(
@@ -42,25 +42,29 @@ def test_every_step_has_something_to_try(step: ConnectStep) -> None:
     ],
 )
 def test_the_reason_decides(step: ConnectStep, reason: str, words: str) -> None:
-    assert words in advice(step, reason)
+    assert words in connection_advice(step, reason)
 
 
 def test_advice_to_turn_off_tls_says_what_that_costs() -> None:
     reason = "the port does not use TLS"
-    assert "to connect without encryption" in advice(ConnectStep.TLS, reason)
-    assert "to connect without encryption" in with_advice(ZooKeeperFailed("z:2181", ConnectStep.TLS, reason))
+    assert "to connect without encryption" in connection_advice(ConnectStep.TLS, reason)
+    assert "to connect without encryption" in with_advice(
+        ZooKeeperConnectError("z:2181", ConnectStep.TLS, reason)
+    )
 
 
 def test_a_sentence_ends_with_it() -> None:
-    refused = ConnectFailed("b:9092", ConnectStep.CONNECT, "connection refused")
+    refused = ConnectError("b:9092", ConnectStep.CONNECT, "connection refused")
     assert with_advice(refused).startswith("b:9092: connect: connection refused; check the port")
-    assert with_advice(NobodyReached([refused, refused])).count("; check the port") == 1
-    closed = ConnectionBroke("b:9092: SASL: closed; the listener may require authentication")
+    assert with_advice(AllAddressesFailedError([refused, refused])).count("; check the port") == 1
+    closed = ConnectionLostError("b:9092: SASL: closed; the listener may require authentication")
     assert "; set security.protocol to SASL_SSL" in with_advice(closed)
-    assert "authentication; set " in with_advice(ConnectionBroke(f"{closed}."))
-    assert with_advice(ConnectionBroke("b:9092: no response within 5 s")) == "b:9092: no response within 5 s"
+    assert "authentication; set " in with_advice(ConnectionLostError(f"{closed}."))
+    assert (
+        with_advice(ConnectionLostError("b:9092: no response within 5 s")) == "b:9092: no response within 5 s"
+    )
     assert with_advice(ProtocolError("does not use TLS")) == "does not use TLS"
-    assert "use -b for a broker's address" in with_advice(refusal(ErrorCode.MISMATCHED_ENDPOINT_TYPE))
+    assert "use -b for a broker's address" in with_advice(error_for_code(ErrorCode.MISMATCHED_ENDPOINT_TYPE))
 
 
 @pytest.mark.parametrize(
@@ -82,7 +86,7 @@ def test_a_sentence_ends_with_it() -> None:
     ],
 )
 def test_zookeeper_has_settings_of_its_own(step: ConnectStep, reason: str, words: str) -> None:
-    sentence = with_advice(ZooKeeperFailed("zk:2181", step, reason))
+    sentence = with_advice(ZooKeeperConnectError("zk:2181", step, reason))
     assert sentence.startswith(f"ZooKeeper zk:2181: {step}: {reason}; ")
     assert words in sentence
     assert "security.protocol" not in sentence

@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.audit import Audit
+from ktui.adapters.changes.audit import AuditLog
 from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
 from ktui.adapters.cluster.events import BrokersChanged, ClusterEvent, TopicsReplaced
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
-from ktui.adapters.common.errors import WrongCluster
+from ktui.adapters.common.errors import WrongClusterError
 from ktui.adapters.live import picture
 from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.live.one_round import open_cluster
@@ -73,7 +73,7 @@ async def elsewhere() -> AsyncIterator[FakeServer]:
 async def test_a_command_refuses_the_zookeeper_of_another_cluster(elsewhere: FakeServer) -> None:
     with Foreign() as brokers:
         async with open_cluster(target(str(brokers.address), zookeeper=str(elsewhere.ensemble))) as cluster:
-            with pytest.raises(WrongCluster, match="this ZooKeeper belongs to cluster"):
+            with pytest.raises(WrongClusterError, match="this ZooKeeper belongs to cluster"):
                 await cluster.snapshot()
 
 
@@ -92,7 +92,7 @@ async def test_a_broker_that_was_unregistered_here_is_not_missed(tmp_path: Path)
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(9)])])
     assert [each.id for each in reducer.apply([BrokersChanged(stamp(), [broker(1)])]).brokers] == [1, 9]
     operator, admin = cluster.operator, FakeAdmin()
-    operator.admin, operator._audit = admin, Audit(tmp_path / "audit")
+    operator.admin, operator._audit = admin, AuditLog(tmp_path / "audit")
     EXAMPLES["unregister-broker"].prepare(admin)
     plan = await operator.plan(UnregisterBroker(9))
     await operator.apply(plan, typed="9")
@@ -116,7 +116,7 @@ async def test_what_was_lost_by_an_error_of_ours_is_told_once_more(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     """Sources tell only what changes: a partition would keep its old leader on the screen."""
-    monkeypatch.setattr(picture, "LOST_S", 0.0)
+    monkeypatch.setattr(picture, "RESYNC_DELAY_S", 0.0)
     with Foreign() as brokers, caplog.at_level(logging.CRITICAL):
         async with open_cluster(target(str(brokers.address))) as cluster:
             reducer = cluster._publisher.reducer

@@ -5,15 +5,15 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.authentication.security import TlsSettings
-from ktui.adapters.common.errors import ConnectFailed
-from ktui.adapters.live.detected_security import find_entrance, has_chroot
+from ktui.adapters.common.errors import ConnectError
+from ktui.adapters.live.detected_security import detect_security, has_chroot
 from tests.adapters.client.connections.stub import Stub, running
 
 
 async def test_a_broker_that_hangs_is_told_as_that() -> None:
     async with running(node := Stub(is_hung=True)):
-        with pytest.raises(ConnectFailed, match=r"no response within 0\.\d+ s"):
-            await find_entrance(str(node.address), TlsSettings(), timeout_s=0.2)
+        with pytest.raises(ConnectError, match=r"no response within 0\.\d+ s"):
+            await detect_security(str(node.address), TlsSettings(), timeout_s=0.2)
 
 
 @pytest.mark.parametrize(

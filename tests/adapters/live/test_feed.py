@@ -10,10 +10,10 @@ import pytest
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.groups.view import Wanted
-from ktui.adapters.live.connect import Cluster
+from ktui.adapters.groups.view import GroupInterest
+from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.live.feed import Feed
-from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.live.picture import ClusterState
 
 
 @pytest.fixture
@@ -23,11 +23,11 @@ def feed() -> Iterator[Feed]:
     feed.stop(20)
 
 
-async def name_of(cluster: Cluster) -> str:
+async def name_of(cluster: LiveCluster) -> str:
     return str(cluster.target.bootstrap_servers[0])
 
 
-async def refuse(cluster: Cluster) -> str:
+async def refuse(cluster: LiveCluster) -> str:
     raise LookupError("no")
 
 
@@ -41,11 +41,11 @@ def test_what_is_asked_before_the_start_is_done_after_it(feed: Feed) -> None:
 
 
 def test_what_is_in_sight_before_the_start_is_asked_for(feed: Feed) -> None:
-    wanted = Wanted(has_list=True)
+    wanted = GroupInterest(has_list=True)
     feed.look_at_groups(wanted)
     feed.start(lambda snapshot: None)
 
-    async def looked_at(cluster: Cluster) -> Wanted:
+    async def looked_at(cluster: LiveCluster) -> GroupInterest:
         return cluster.groups._interest
 
     assert feed.submit(looked_at).result(20) == wanted
@@ -62,6 +62,6 @@ def test_what_came_while_the_screens_were_loaded_is_shown_at_the_start(feed: Fee
     feed.begin()
     with pytest.raises(LookupError):
         feed.submit(refuse).result(20)
-    told: Queue[ClusterPicture] = Queue()
+    told: Queue[ClusterState] = Queue()
     feed.start(told.put)
     assert told.get(timeout=20) is not None

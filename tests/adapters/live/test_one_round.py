@@ -19,13 +19,13 @@ from ktui.adapters.cluster.events import (
     Stamp,
     TopicsReplaced,
 )
-from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Controller, Fault, Mode
-from ktui.adapters.cluster.source import Sink
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Controller, Mode, ReadFailure
+from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.live.broker_source import PollSource
-from ktui.adapters.live.connect import Cluster
-from ktui.adapters.live.one_round import OpenCluster, with_topics
-from ktui.adapters.live.picture import PictureMaker
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.live.one_round import OpenCluster, require_topics
+from ktui.adapters.live.picture import StatePublisher
 from tests.adapters.cluster.clusters import state
 from tests.adapters.polling.poll_states import NowherePool
 from tests.support.patience import PATIENCE_S
@@ -43,7 +43,7 @@ class SlowZooKeeper:
     def __init__(self) -> None:
         self._looked_at = asyncio.Event()
 
-    async def run(self, sink: Sink) -> None:
+    async def run(self, sink: EventSink) -> None:
         brokers = [Broker(1, "one", 9092, None, BrokerState.UP)]
         sink([
             ClusterIdentified(AT, "id", Mode.ZOOKEEPER, None),
@@ -66,8 +66,8 @@ class SlowZooKeeper:
 
 def opened_by_hand(cluster: Any) -> OpenCluster:
     changed = asyncio.Event()
-    cluster.pictures = PictureMaker(lambda picture: changed.set())
-    cluster.run = lambda **wanted: Cluster.run(cluster, **wanted)
+    cluster.pictures = StatePublisher(lambda picture: changed.set())
+    cluster.run = lambda **wanted: LiveCluster.run(cluster, **wanted)
     return OpenCluster(cluster, changed)
 
 
@@ -103,7 +103,7 @@ class SlowSettings:
 
     name = SourceName.POLL
 
-    async def run(self, sink: Sink) -> None:
+    async def run(self, sink: EventSink) -> None:
         sink([
             ClusterIdentified(POLLED, "id", Mode.KRAFT, None),
             BrokersChanged(POLLED, [Broker(1, "one", 9092, None, BrokerState.UP)]),
@@ -145,10 +145,10 @@ async def test_when_time_is_up_what_is_missing_is_named(is_held: bool) -> None:
 
 def test_topics_that_were_not_read_are_not_taken_for_none() -> None:
     whole = ClusterSnapshot(is_loaded=True)
-    assert with_topics(whole) is whole
-    late = ClusterSnapshot(faults=(Fault("topics", "cluster", "time ran out", 1.0),))
+    assert require_topics(whole) is whole
+    late = ClusterSnapshot(faults=(ReadFailure("topics", "cluster", "time ran out", 1.0),))
     with pytest.raises(NoResponseError, match="the topics could not be read: time ran out"):
-        with_topics(late)
+        require_topics(late)
 
 
 async def _nothing() -> None: ...

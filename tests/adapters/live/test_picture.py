@@ -12,11 +12,11 @@ import pytest
 
 from ktui.adapters.cluster.events import BrokersChanged, ClusterEvent, TopicsReplaced
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.garbage import MANY
+from ktui.adapters.common.garbage import MIN_OBJECTS_TO_FREEZE
 from ktui.adapters.live import picture
-from ktui.adapters.live.picture import BATCH_S, ClusterPicture, PictureMaker, prepared
-from ktui.adapters.problems.book import NEWEST, ProblemsView
-from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
+from ktui.adapters.live.picture import BATCH_S, ClusterState, StatePublisher, precompute_totals
+from ktui.adapters.problems.book import LATEST_CHANGES, ProblemsSnapshot
+from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
 from tests.adapters.cluster.clusters import broker, stamp, state, table
 from tests.support.patience import PATIENCE_S
 from tests.support.virtual_time import run_virtual
@@ -29,14 +29,14 @@ async def until(fact: asyncio.Event) -> None:
 
 
 async def test_events_of_one_moment_become_one_picture() -> None:
-    pictures: list[ClusterPicture] = []
+    pictures: list[ClusterState] = []
     told = asyncio.Event()
 
-    def on_picture(picture: ClusterPicture) -> None:
+    def on_picture(picture: ClusterState) -> None:
         pictures.append(picture)
         told.set()
 
-    sink = PictureMaker(on_picture)
+    sink = StatePublisher(on_picture)
     for count in range(1, 4):
         sink([BrokersChanged(stamp(), [broker(i) for i in range(count)])])
     await until(told)
@@ -46,7 +46,7 @@ async def test_events_of_one_moment_become_one_picture() -> None:
 async def test_what_comes_alone_is_told_at_once_and_what_follows_it_together() -> None:
     loop = asyncio.get_running_loop()
     told: asyncio.Queue[tuple[int, float]] = asyncio.Queue()
-    sink = PictureMaker(lambda picture: told.put_nowait((len(picture.snapshot.brokers), loop.time())))
+    sink = StatePublisher(lambda picture: told.put_nowait((len(picture.snapshot.brokers), loop.time())))
     sink([BrokersChanged(stamp(), [broker(1)])])
     first, at = await told.get()
     for count in range(2, 5):
@@ -58,8 +58,8 @@ async def test_what_comes_alone_is_told_at_once_and_what_follows_it_together() -
 
 
 async def test_a_picture_waits_for_what_shall_be_done_first() -> None:
-    pictures: asyncio.Queue[ClusterPicture] = asyncio.Queue()
-    sink = PictureMaker(pictures.put_nowait)
+    pictures: asyncio.Queue[ClusterState] = asyncio.Queue()
+    sink = StatePublisher(pictures.put_nowait)
     looks = iter([True, True, False])
     sink.is_held = lambda: next(looks)
     sink([BrokersChanged(stamp(), [broker(1)])])
@@ -71,7 +71,7 @@ async def test_a_picture_waits_for_what_shall_be_done_first() -> None:
 class Slow:
     """A reducer that takes as long as a test wants."""
 
-    def __init__(self, sink: PictureMaker) -> None:
+    def __init__(self, sink: StatePublisher) -> None:
         self.begun, self.may_end = threading.Event(), threading.Event()
         self.threads: list[str] = []
         self._apply = sink.reducer.apply
@@ -85,10 +85,10 @@ class Slow:
 
 
 @pytest.fixture
-async def beside() -> AsyncIterator[tuple[PictureMaker, asyncio.Queue[ClusterPicture], Slow]]:
+async def beside() -> AsyncIterator[tuple[StatePublisher, asyncio.Queue[ClusterState], Slow]]:
     """Pictures that are made beside the loop, and the first of them under way."""
-    pictures: asyncio.Queue[ClusterPicture] = asyncio.Queue()
-    sink = PictureMaker(pictures.put_nowait, is_beside=True)
+    pictures: asyncio.Queue[ClusterState] = asyncio.Queue()
+    sink = StatePublisher(pictures.put_nowait, is_beside=True)
     slow = Slow(sink)
     sink([BrokersChanged(stamp(), [broker(1), broker(2)])])
     assert await asyncio.to_thread(slow.begun.wait, PATIENCE_S)
@@ -97,7 +97,7 @@ async def beside() -> AsyncIterator[tuple[PictureMaker, asyncio.Queue[ClusterPic
 
 
 async def test_the_loop_goes_on_while_a_picture_is_made(
-    beside: tuple[PictureMaker, asyncio.Queue[ClusterPicture], Slow],
+    beside: tuple[StatePublisher, asyncio.Queue[ClusterState], Slow],
 ) -> None:
     """What comes meanwhile is in the next one, all of it: no picture mixes two states of the cluster."""
     sink, pictures, slow = beside
@@ -113,7 +113,7 @@ async def test_the_loop_goes_on_while_a_picture_is_made(
 
 
 async def test_who_needs_the_reducer_waits_for_the_picture_that_is_made(
-    beside: tuple[PictureMaker, asyncio.Queue[ClusterPicture], Slow],
+    beside: tuple[StatePublisher, asyncio.Queue[ClusterState], Slow],
 ) -> None:
     sink, pictures, slow = beside
     seen: list[int] = []
@@ -127,12 +127,12 @@ async def test_who_needs_the_reducer_waits_for_the_picture_that_is_made(
 
 
 async def test_an_error_of_ours_hides_only_what_is_wrong_now(
-    beside: tuple[PictureMaker, asyncio.Queue[ClusterPicture], Slow], caplog: pytest.LogCaptureFixture
+    beside: tuple[StatePublisher, asyncio.Queue[ClusterState], Slow], caplog: pytest.LogCaptureFixture
 ) -> None:
     sink, pictures, slow = beside
     look = sink.problems.check
 
-    def fail_once(*seen: object, now: float) -> ProblemsView:
+    def fail_once(*seen: object, now: float) -> ProblemsSnapshot:
         sink.problems.check = look  # type: ignore[method-assign]
         raise ZeroDivisionError("a bug")
 
@@ -144,18 +144,18 @@ async def test_an_error_of_ours_hides_only_what_is_wrong_now(
             sink([BrokersChanged(stamp(), [broker(3)])])
             then = await pictures.get()
     assert [len(picture.snapshot.brokers) for picture in (first, then)] == [2, 3]
-    assert [NEWEST in picture.problems.not_known for picture in (first, then)] == [True, False]
+    assert [LATEST_CHANGES in picture.problems.not_known for picture in (first, then)] == [True, False]
 
 
 async def test_a_picture_for_which_there_is_no_thread_is_made_later(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     """As where a container has used up its threads: what was told is asked for once more."""
-    pictures: asyncio.Queue[ClusterPicture] = asyncio.Queue()
-    sink = PictureMaker(pictures.put_nowait, is_beside=True)
+    pictures: asyncio.Queue[ClusterState] = asyncio.Queue()
+    sink = StatePublisher(pictures.put_nowait, is_beside=True)
     brokers = BrokersChanged(stamp(), [broker(1)])
     sink.on_lost = lambda: sink([brokers])
-    monkeypatch.setattr(picture, "LOST_S", 0.0)
+    monkeypatch.setattr(picture, "RESYNC_DELAY_S", 0.0)
 
     def refuse(thread: threading.Thread) -> None:
         patch.undo()
@@ -174,7 +174,7 @@ def test_what_fails_again_and_again_is_asked_for_ever_more_seldom(
     """All of a large cluster are many megabytes."""
 
     async def an_hour() -> int:
-        sink, asked = PictureMaker(is_beside=True), list[float]()
+        sink, asked = StatePublisher(is_beside=True), list[float]()
 
         def fail(events: Sequence[ClusterEvent]) -> ClusterSnapshot:
             raise ZeroDivisionError("a bug")
@@ -194,12 +194,12 @@ def test_what_fails_again_and_again_is_asked_for_ever_more_seldom(
 
 async def test_what_others_drop_after_a_change_of_many_topics_is_cleared_away() -> None:
     """What is left out of collections stays for ever, whichever thread it belongs to."""
-    pictures: asyncio.Queue[ClusterPicture] = asyncio.Queue()
-    sink = PictureMaker(pictures.put_nowait, is_beside=True)
+    pictures: asyncio.Queue[ClusterState] = asyncio.Queue()
+    sink = StatePublisher(pictures.put_nowait, is_beside=True)
     left_out = []
     for epoch in range(3):
         some = table(isr=(1, 2, 3)[: 3 - epoch], epoch=epoch)
-        topics = [state(f"topic-{number}", some) for number in range(2 * MANY)]
+        topics = [state(f"topic-{number}", some) for number in range(2 * MIN_OBJECTS_TO_FREEZE)]
         sink([TopicsReplaced(stamp(), topics, is_complete=True)])
         await pictures.get()
         left_out.append(gc.get_freeze_count())
@@ -207,11 +207,11 @@ async def test_what_others_drop_after_a_change_of_many_topics_is_cleared_away() 
 
 
 async def test_a_listener_that_fails_ends_no_pictures(
-    beside: tuple[PictureMaker, asyncio.Queue[ClusterPicture], Slow], loop_errors: list[dict[str, Any]]
+    beside: tuple[StatePublisher, asyncio.Queue[ClusterState], Slow], loop_errors: list[dict[str, Any]]
 ) -> None:
     sink, pictures, slow = beside
 
-    def fail_once(picture: ClusterPicture) -> None:
+    def fail_once(picture: ClusterState) -> None:
         sink._on_picture = pictures.put_nowait
         raise ZeroDivisionError("a bug")
 
@@ -225,8 +225,8 @@ async def test_a_listener_that_fails_ends_no_pictures(
 
 
 async def test_a_batch_that_changes_nothing_is_not_told() -> None:
-    pictures: list[ClusterPicture] = []
-    sink = PictureMaker(pictures.append)
+    pictures: list[ClusterState] = []
+    sink = StatePublisher(pictures.append)
     for _ in range(2):
         sink([BrokersChanged(stamp(), [broker(1)])])
         sink.flush()
@@ -242,19 +242,19 @@ class Notes:
     def events(self, events: Sequence[ClusterEvent]) -> None:
         self.told.append(len(events))
 
-    def rates(self, view: RatesView) -> None:
+    def rates(self, view: RatesSnapshot) -> None:
         self.told.append(view)
 
-    def picture(self, picture: ClusterPicture) -> None:
+    def picture(self, picture: ClusterState) -> None:
         self.told.append(picture)
 
 
 async def test_rates_of_the_same_moment_are_in_the_same_picture_and_listeners_are_told_of_all() -> None:
-    pictures: list[ClusterPicture] = []
+    pictures: list[ClusterState] = []
     told, notes = asyncio.Event(), Notes()
-    sink = PictureMaker(lambda picture: (pictures.append(picture), told.set())[0])
+    sink = StatePublisher(lambda picture: (pictures.append(picture), told.set())[0])
     sink.listen(notes)
-    older, newer = replace(EMPTY_VIEW, revision=1), replace(EMPTY_VIEW, revision=2)
+    older, newer = replace(EMPTY_RATES, revision=1), replace(EMPTY_RATES, revision=2)
     sink.take_rates(older)
     sink([BrokersChanged(stamp(), [broker(1)])])
     sink.take_rates(newer)
@@ -264,6 +264,6 @@ async def test_rates_of_the_same_moment_are_in_the_same_picture_and_listeners_ar
 
 
 def test_sums_are_made_before_the_screen_has_the_picture() -> None:
-    picture = ClusterPicture(kraft(small().topics))
-    assert prepared(picture) is picture
+    picture = ClusterState(kraft(small().topics))
+    assert precompute_totals(picture) is picture
     assert {"health", "shares", "_partition_ends", "_topic_ends"} <= vars(picture.snapshot.topics).keys()

@@ -15,16 +15,16 @@ from ktui.adapters.cluster.events import (
 )
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import NO_BROKER, BrokerState, Controller, Migration, Mode
-from ktui.adapters.cluster.partitions import partition_at, table_of
+from ktui.adapters.cluster.partitions import build_table, partition_at
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.live.reducer import Reducer
+from ktui.adapters.live.reducer import TimelineReducer
 from tests.adapters.cluster.clusters import broker, partition, stamp, state, table
 
 ZK = SourceName.ZOOKEEPER
 
 
-def loaded(*names: str) -> Reducer:
-    reducer = Reducer()
+def loaded(*names: str) -> TimelineReducer:
+    reducer = TimelineReducer()
     reducer.apply(
         [
             BrokersChanged(stamp(), [broker(1), broker(2), broker(3)]),
@@ -113,7 +113,7 @@ def test_a_broker_that_is_gone_reads_missing_since_then() -> None:
 
 
 def test_a_broker_named_only_in_replica_lists_is_missing_and_was_never_there() -> None:
-    reducer = Reducer()
+    reducer = TimelineReducer()
     events = [
         BrokersChanged(stamp(), [broker(1), broker(2)]),
         TopicsReplaced(stamp(), [state("a")], is_complete=True),
@@ -124,7 +124,7 @@ def test_a_broker_named_only_in_replica_lists_is_missing_and_was_never_there() -
 
 
 def test_nobody_knows_since_when_it_is_missing_when_the_topics_are_read_later() -> None:
-    reducer = Reducer()
+    reducer = TimelineReducer()
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(2)])])
     missing = reducer.apply([TopicsReplaced(stamp(200), [state("a")], is_complete=True)]).broker(3)
     assert missing is not None
@@ -152,14 +152,14 @@ def test_problems_remember_since_when() -> None:
 
 
 def test_problems_at_the_first_look_have_no_beginning() -> None:
-    reducer = Reducer()
+    reducer = TimelineReducer()
     reducer.apply([TopicsReplaced(stamp(), [state("a", table(isr=(1,)))], is_complete=True)])
     assert reducer.snapshot.topics.health.under_replicated == 1
     assert reducer.snapshot.problem_since.get(("a", 0)) is None
 
 
 def test_to_learn_min_insync_replicas_begins_no_problem() -> None:
-    reducer = Reducer()
+    reducer = TimelineReducer()
     reducer.apply([TopicsReplaced(stamp(), [state("a", table(2, isr=(1,)))], is_complete=True)])
     reducer.apply([PartitionsChanged(stamp(150), "a", [partition(1, leader=-1, isr=(1,))])])
     learned = reducer.apply([SettingsChanged(stamp(200), {"a": TopicSettings(min_isr=2)})])
@@ -219,7 +219,7 @@ def test_a_source_that_tells_of_reassignments_itself_is_not_overruled() -> None:
 
 def test_a_controller_stays_the_same_one_when_only_brokers_name_it() -> None:
     """They do not tell its epoch."""
-    reducer = Reducer()
+    reducer = TimelineReducer()
     by_zookeeper = Controller(1, 7, "zookeeper", "b1:9092", 50.0)
     identified = ClusterIdentified(stamp(source=ZK), "id", Mode.ZOOKEEPER)
     reducer.apply([identified, ControllerChanged(stamp(source=ZK), by_zookeeper)])
@@ -231,7 +231,7 @@ def test_a_controller_stays_the_same_one_when_only_brokers_name_it() -> None:
 
 
 def test_brokers_that_named_nobody_for_a_moment_do_not_hide_who_holds_the_znode() -> None:
-    reducer = Reducer()
+    reducer = TimelineReducer()
     migration = Migration(3000, 5, 812, 1.0, (1, 2, 3))
     reducer.apply(
         [
@@ -265,8 +265,8 @@ def test_topics_that_are_asked_for_once_more_are_shown_as_they_were_until_all_ar
 
 
 def test_a_broker_that_is_not_registered_any_more_is_not_missed() -> None:
-    reducer = Reducer()
-    one = table_of([partition(0, replicas=(1, 2), isr=(1, 2))])
+    reducer = TimelineReducer()
+    one = build_table([partition(0, replicas=(1, 2), isr=(1, 2))])
     reducer.apply(
         [
             BrokersChanged(stamp(), [broker(1), broker(2), broker(3, BrokerState.MISSING)], is_whole=True),
@@ -278,7 +278,7 @@ def test_a_broker_that_is_not_registered_any_more_is_not_missed() -> None:
 
 
 def test_where_brokers_do_not_tell_of_it_one_that_was_unregistered_here_is_forgotten() -> None:
-    reducer = Reducer()
+    reducer = TimelineReducer()
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(2), broker(3)])])
     two = [BrokersChanged(stamp(200), [broker(1), broker(2)])]
     assert [b.id for b in reducer.apply(two).brokers] == [1, 2, 3]
@@ -287,11 +287,11 @@ def test_where_brokers_do_not_tell_of_it_one_that_was_unregistered_here_is_forgo
 
 
 def test_a_broker_that_only_replica_lists_named_is_gone_with_its_last_replica() -> None:
-    reducer = Reducer()
+    reducer = TimelineReducer()
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(2)])])
     reducer.apply([TopicsReplaced(stamp(), [state("a")], is_complete=True)])
     assert reducer.snapshot.broker(3) is not None
-    moved = table_of([partition(0, replicas=(1, 2), isr=(1, 2))])
+    moved = build_table([partition(0, replicas=(1, 2), isr=(1, 2))])
     assert reducer.apply([TopicsReplaced(stamp(200), [state("a", moved)])]).broker(3) is None
 
 

@@ -10,15 +10,15 @@ import pytest
 
 from ktui.adapters.cluster.events import ClusterEvent
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.live.reducer import Reducer
-from ktui.adapters.live.snapshot_maker import SnapshotMaker
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.live.snapshot_maker import SnapshotPublisher
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from tests.adapters.cluster.histories import history, picture
 
 
 @pytest.mark.parametrize("seed", range(5))
 async def test_snapshots_lack_only_the_unclean_elections_that_the_timeline_detects(seed: int) -> None:
-    maker, reducer = SnapshotMaker(), Reducer()
+    maker, reducer = SnapshotPublisher(), TimelineReducer()
     for batch in history(seed):
         maker(batch)
         maker.flush()
@@ -27,7 +27,7 @@ async def test_snapshots_lack_only_the_unclean_elections_that_the_timeline_detec
 
 async def test_events_are_reduced_without_a_flush() -> None:
     changed = asyncio.Event()
-    maker = SnapshotMaker(changed.set)
+    maker = SnapshotPublisher(changed.set)
     for batch in history(1):
         maker(batch)
     await changed.wait()
@@ -44,7 +44,7 @@ async def test_a_snapshot_that_lost_events_is_never_returned_as_complete() -> No
                 raise ZeroDivisionError
             return super().apply(events)
 
-    maker = SnapshotMaker(reducer=FailsOnce())
+    maker = SnapshotPublisher(reducer=FailsOnce())
     maker([event for batch in history(1) for event in batch])
     await failed.wait()
     with pytest.raises(ZeroDivisionError):

@@ -8,7 +8,7 @@ from functools import partial
 import pytest
 
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState
-from ktui.adapters.cluster.source import Sink
+from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.live.supervision import supervise, supervise_watch
 from tests.support.patience import PATIENCE_S
@@ -22,7 +22,7 @@ class FailingSource:
         self.runs = 0
         self.recovered = asyncio.Event()
 
-    async def run(self, sink: Sink) -> None:
+    async def run(self, sink: EventSink) -> None:
         self.runs += 1
         if self.failures:
             raise self.failures.pop(0)

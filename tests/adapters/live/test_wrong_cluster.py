@@ -12,12 +12,12 @@ import pytest
 
 from ktui.adapters.changes.spec import CreateTopic
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.common.errors import GuardRefused, WrongCluster
+from ktui.adapters.common.errors import GuardError, WrongClusterError
 from ktui.adapters.live import connect
-from ktui.adapters.live.checkup import Reached, check_up
+from ktui.adapters.live.checkup import ConnectionCheck, diagnose_cluster
 from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.live.one_round import open_cluster
-from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.live.problems import ProblemDetector
 from ktui.adapters.polling import brokers, mismatches
 from ktui.adapters.problems.model import Severity
 from tests.support.clusters.foreign import MISSING, OPTIONAL, Foreign
@@ -61,7 +61,9 @@ async def test_a_command_fails_if_one_broker_advertises_another_cluster(
 ) -> None:
     ours.elsewhere = {3: other.address.port}
     async with open_cluster(target(str(ours.address))) as cluster:
-        with pytest.raises(WrongCluster, match=f"{other.address} belongs to cluster B, not A .*broker 3"):
+        with pytest.raises(
+            WrongClusterError, match=f"{other.address} belongs to cluster B, not A .*broker 3"
+        ):
             await cluster.snapshot()
     assert set(other.asked) == ID_REQUESTS
 
@@ -69,9 +71,9 @@ async def test_a_command_fails_if_one_broker_advertises_another_cluster(
 async def test_a_command_fails_if_bootstrap_addresses_are_of_two_clusters(
     ours: Foreign, other: Foreign, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(mismatches, "LEAST_WAIT_S", PATIENCE_S)
+    monkeypatch.setattr(mismatches, "MIN_WAIT_S", PATIENCE_S)
     async with open_cluster(target(f"{ours.address},{other.address}")) as cluster:
-        with pytest.raises(WrongCluster, match=r"belongs to cluster (B, not A|A, not B)"):
+        with pytest.raises(WrongClusterError, match=r"belongs to cluster (B, not A|A, not B)"):
             await cluster.snapshot()
 
 
@@ -79,7 +81,7 @@ async def test_a_command_fails_if_bootstrap_addresses_are_of_two_clusters(
 async def test_a_command_does_not_wait_for_a_silent_bootstrap_address(
     ours: Foreign, monkeypatch: pytest.MonkeyPatch, is_first: bool
 ) -> None:
-    monkeypatch.setattr(mismatches, "QUICK_S", 3600)
+    monkeypatch.setattr(mismatches, "QUICK_TIMEOUT_S", 3600)
     ours.refusals = dict.fromkeys(OPTIONAL, MISSING)
     with black_hole() as silent:
         servers = f"{silent.address},{ours.address}" if is_first else f"{ours.address},{silent.address}"
@@ -97,7 +99,7 @@ async def test_a_change_is_refused_and_audited(
     async with open_cluster(replace(target(servers), expect_cluster_id="A"), for_change=True) as cluster:
         await cluster.wait_until_reachable()
         with pytest.raises(
-            GuardRefused, match=f"new was not created.*{other.address}.*Nothing was sent"
+            GuardError, match=f"new was not created.*{other.address}.*Nothing was sent"
         ) as raised:
             await cluster.operator.plan(CreateTopic("new", 1, 1))
     line = json.loads((tmp_path / "ktui" / "audit.jsonl").read_text())
@@ -110,8 +112,8 @@ async def test_doctor_names_the_address_and_both_ids(
 ) -> None:
     ours.elsewhere = {3: other.address.port} if is_advertised else {}
     servers = str(ours.address) if is_advertised else f"{ours.address},{other.address}"
-    (failed,) = [finding async for finding in check_up(target(servers)) if not finding.is_ok]
-    assert isinstance(failed, Reached)
+    (failed,) = [finding async for finding in diagnose_cluster(target(servers)) if not finding.is_ok]
+    assert isinstance(failed, ConnectionCheck)
     assert str(failed.mismatch) == f"{other.address} belongs to cluster B, not A"
 
 
@@ -123,7 +125,7 @@ def test_a_mismatch_is_a_critical_problem_until_the_address_is_corrected(
         ours.elsewhere = {3: int(forward.address.rpartition(":")[2])}
         with Live(target(str(ours.address))) as live:
             seen = live.wait(lambda snapshot: any(f.what == "cluster mismatch" for f in snapshot.faults))
-            worst = ProblemWatch().check(seen, now=0).worst
+            worst = ProblemDetector().check(seen, now=0).worst
             assert worst is not None
             assert (worst.key, worst.severity) == (f"cluster-mismatch:{forward.address}", Severity.RED)
             forward.switch_to(str(ours.address))
@@ -169,7 +171,7 @@ async def test_a_bootstrap_address_that_was_always_foreign_is_no_replacement(
     try:
         await cluster.poll.brokers.poll()
         forward.switch_to("127.0.0.1:1")
-        with pytest.raises(WrongCluster):
+        with pytest.raises(WrongClusterError):
             await cluster.poll.brokers.poll()
     finally:
         await cluster.close()

@@ -9,8 +9,8 @@ import pytest
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.metadata_log import controllers as module
-from ktui.adapters.metadata_log.controllers import Controllers
-from ktui.adapters.polling.configured import Configured
+from ktui.adapters.metadata_log.controllers import ControllerDirectory
+from ktui.adapters.polling.configured import ConfiguredControllers
 from ktui.adapters.polling.poller import PollState
 from tests.adapters.polling.poll_states import state as poll_state
 
@@ -29,23 +29,23 @@ async def held(*_: object) -> None:
 async def test_those_of_the_brokers_settings_are_found_also_beside_one_that_was_named(
     monkeypatch: pytest.MonkeyPatch, named: tuple[Address, ...]
 ) -> None:
-    async def settings(_: PollState) -> Configured:
-        return Configured({102: LEADER}, ())
+    async def settings(_: PollState) -> ConfiguredControllers:
+        return ConfiguredControllers({102: LEADER}, ())
 
     monkeypatch.setattr(module, "describe_quorum", held)
-    monkeypatch.setattr(module, "HELD_S", 0.0)
-    monkeypatch.setattr(module, "configured_controllers", settings)
+    monkeypatch.setattr(module, "QUORUM_TIMEOUT_S", 0.0)
+    monkeypatch.setattr(module, "fetch_configured_controllers", settings)
     made, _ = poll_state(bootstrap_servers=(BROKER,), bootstrap_controllers=named)
-    assert await Controllers(made).find() == [*named, LEADER]
+    assert await ControllerDirectory(made).find() == [*named, LEADER]
 
 
 async def test_those_that_were_named_are_enough_where_no_broker_tells(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(module, "describe_quorum", no_answer)
-    monkeypatch.setattr(module, "configured_controllers", no_answer)
+    monkeypatch.setattr(module, "fetch_configured_controllers", no_answer)
     made, _ = poll_state(bootstrap_servers=(BROKER,), bootstrap_controllers=(HUNG,))
-    assert await Controllers(made).find() == [HUNG]
+    assert await ControllerDirectory(made).find() == [HUNG]
     alone, _ = poll_state(bootstrap_servers=(BROKER,))
     with pytest.raises(NoResponseError):
-        await Controllers(alone).find()
+        await ControllerDirectory(alone).find()

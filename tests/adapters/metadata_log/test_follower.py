@@ -9,10 +9,10 @@ import pytest
 from ktui.adapters.authentication.security import PLAINTEXT
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, Gap, TopicsReplaced
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConnectFailed, RequestError
-from ktui.adapters.metadata_log.controllers import Controllers, voters_in
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConnectError, RequestError
+from ktui.adapters.metadata_log.controllers import ControllerDirectory, parse_voters
 from ktui.adapters.metadata_log.follower import LogFollower
-from ktui.adapters.metadata_log.leading import Leading
+from ktui.adapters.metadata_log.leading import QuorumLeaderClient
 from tests.adapters.metadata_log.plain_log import Record, batch_bytes, batch_of
 from tests.adapters.metadata_log.quorum import ADDRESSES, Quorum
 from tests.adapters.metadata_log.test_image import change, partition, topic
@@ -30,7 +30,9 @@ class Following:
         made.pool.security = PLAINTEXT  # type: ignore[misc]
         self.quorum, self.poll_state = quorum, made
         self.told: list[ClusterEvent] = []
-        self.follower = LogFollower(made, Leading(cast(BrokerPool, quorum), Controllers(made)))
+        self.follower = LogFollower(
+            made, QuorumLeaderClient(cast(BrokerPool, quorum), ControllerDirectory(made))
+        )
 
     async def load(self) -> None:
         await self.follower.load(self.told.extend)
@@ -124,7 +126,7 @@ async def test_a_quorum_that_was_made_anew_is_followed_though_its_epochs_begin_a
     await following.load()
     if is_missed:
         following.quorum.down = {101, 102, 103}
-        with pytest.raises(ConnectFailed):
+        with pytest.raises(ConnectError):
             await following.follow()
         following.quorum.down = set()
     else:
@@ -205,7 +207,7 @@ async def test_refusals(code: int, error: type[AdapterError]) -> None:
 async def test_nobody_reached_names_all_addresses() -> None:
     quorum = a_log()
     quorum.down = {101, 102, 103}
-    with pytest.raises(ConnectFailed, match=r"quorum:1.*quorum:2.*quorum:3"):
+    with pytest.raises(ConnectError, match=r"quorum:1.*quorum:2.*quorum:3"):
         await Following(quorum).load()
 
 
@@ -217,7 +219,7 @@ async def test_no_leader_is_said() -> None:
 
 
 def test_voters_in_a_brokers_configuration() -> None:
-    told = voters_in("101@a:1, 102@[::1]:2,x@b:3,103@nonsense")
+    told = parse_voters("101@a:1, 102@[::1]:2,x@b:3,103@nonsense")
     assert {node: str(address) for node, address in told.items()} == {101: "a:1", 102: "[::1]:2"}
 
 

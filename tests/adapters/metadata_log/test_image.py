@@ -23,8 +23,8 @@ from ktui.adapters.cluster.events import (
 from ktui.adapters.cluster.model import BrokerState, Controller, Mode
 from ktui.adapters.cluster.partitions import partition_at, partitions
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.steps import at_once
-from ktui.adapters.metadata_log.decoding.batches import batches
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.plain_log import Record, batch_bytes, batch_of, leader_change
 
@@ -43,7 +43,9 @@ class Log:
 
     def raw(self, data: bytes, records: int = 1) -> list[ClusterEvent]:
         self.next += records
-        return [event for batch in batches(data) for event in self.image.apply_batch(batch, seen_at=9.0)]
+        return [
+            event for batch in iter_log_batches(data) for event in self.image.apply_batch(batch, seen_at=9.0)
+        ]
 
 
 def only(events: list[ClusterEvent], kind: type[Any]) -> Any:
@@ -341,9 +343,9 @@ def test_a_newer_snapshot_is_told_as_the_difference() -> None:
         Record(12, {"name": "metadata.version", "level": 33}), broker(1), topic(), partition(isr=[1]),
         topic("same", b"s" * 16), partition(topic_id=b"s" * 16), config(2, "orders", "retention.ms", "5"),
     ]  # fmt: skip
-    for batch in batches(batch_of(records)):
-        at_once(image.load_batch(batch))
-    events = at_once(image.events_since(older.image, Stamp(SourceName.METADATA_LOG, 1.0)))
+    for batch in iter_log_batches(batch_of(records)):
+        run_steps_sync(image.load_batch(batch))
+    events = run_steps_sync(image.events_since(older.image, Stamp(SourceName.METADATA_LOG, 1.0)))
     event = only(events, TopicsReplaced)
     assert ([state.name for state in event.topics], event.removed) == (["orders"], ["gone"])
     assert only(events, ConfigsChanged).changes == {"retention.ms": "5"}

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.metadata_log.decoding.batches import Damaged
-from ktui.adapters.metadata_log.follower import Tail
+from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError
+from ktui.adapters.metadata_log.follower import LogTail
 from tests.adapters.metadata_log.plain_log import Record, batch_of
 
 NO_OP = Record(20, {})
@@ -15,12 +15,12 @@ def batch(base: int, size: int = 1, *, epoch: int = 1) -> bytes:
     return batch_of([NO_OP] * size, base, epoch=epoch)
 
 
-def given(tail: Tail, high_watermark: int) -> list[tuple[int, int]]:
+def given(tail: LogTail, high_watermark: int) -> list[tuple[int, int]]:
     return [(b.base_offset, b.last_offset) for b in tail.pop_committed(high_watermark)]
 
 
 def test_what_is_not_committed_is_held() -> None:
-    tail = Tail(0, 0)
+    tail = LogTail(0, 0)
     tail.read(batch(0, 2) + batch(2) + batch(3, 2))
     assert (tail.next_offset, tail.last_epoch, tail.applied) == (5, 1, 0)
     assert given(tail, -1) == []
@@ -31,7 +31,7 @@ def test_what_is_not_committed_is_held() -> None:
 
 
 def test_an_answer_may_begin_with_what_was_read_and_end_in_a_cut_batch() -> None:
-    tail = Tail(3, 1)
+    tail = LogTail(3, 1)
     tail.read(batch(0, 3) + batch(3) + batch(4)[:-1])
     assert given(tail, 10) == [(3, 3)]
     assert tail.next_offset == 4
@@ -41,12 +41,12 @@ def test_an_answer_may_begin_with_what_was_read_and_end_in_a_cut_batch() -> None
     "records", [batch(5), batch(2, 3), batch(4, epoch=0)], ids=["hole", "overlap", "epoch"]
 )
 def test_what_does_not_follow_is_damage(records: bytes) -> None:
-    with pytest.raises(Damaged, match="does not follow offset 4"):
-        Tail(4, 1).read(records)
+    with pytest.raises(CorruptLogBatchError, match="does not follow offset 4"):
+        LogTail(4, 1).read(records)
 
 
 def test_divergence_withdraws_what_is_held() -> None:
-    tail = Tail(3, 1)
+    tail = LogTail(3, 1)
     tail.read(batch(3) + batch(4, 2) + batch(6, epoch=2))
     assert tail.truncate(6, 1)
     assert (tail.next_offset, tail.last_epoch) == (6, 1)
@@ -58,7 +58,7 @@ def test_divergence_withdraws_what_is_held() -> None:
 
 @pytest.mark.parametrize(("end_offset", "epoch"), [(2, 1), (9, 0)])
 def test_divergence_below_what_was_given_out_is_another_log(end_offset: int, epoch: int) -> None:
-    tail = Tail(0, 0)
+    tail = LogTail(0, 0)
     tail.read(batch(0, 4))
     tail.pop_committed(4)
     assert not tail.truncate(end_offset, epoch)

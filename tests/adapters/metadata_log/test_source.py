@@ -15,7 +15,7 @@ from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.metadata_log import source as source_module
 from ktui.adapters.metadata_log.image import MetadataImage
 from ktui.adapters.metadata_log.source import MetadataLogSource
-from ktui.adapters.polling.log_coverage import LogStanding, LogState
+from ktui.adapters.polling.log_coverage import LogCoverage, LogState
 from tests.adapters.metadata_log.plain_log import Record, batch_bytes, batch_of
 from tests.adapters.metadata_log.quorum import ADDRESSES, Quorum
 from tests.adapters.metadata_log.test_follower import a_log
@@ -31,7 +31,7 @@ class Running:
         made, self.told = poll_state(mode, bootstrap_controllers=ADDRESSES)
         made.pool.security = PLAINTEXT  # type: ignore[misc]
         made.controllers = cast(BrokerPool, quorum)
-        made.log = self.standing = LogStanding(is_wanted=True)
+        made.log = self.standing = LogCoverage(is_wanted=True)
         self.poll_state = made
         self.source = MetadataLogSource(made)
 
@@ -98,7 +98,7 @@ async def test_a_leader_that_is_missed_for_a_moment_is_no_fault(monkeypatch: Any
         asked = len(quorum.sent)
         await until(lambda: len(quorum.sent) > asked + 6)
         assert made.fault() is None
-        monkeypatch.setattr(source_module, "PATIENCE_S", 0.0)
+        monkeypatch.setattr(source_module, "FALLBACK_AFTER_S", 0.0)
         await until(lambda: "has no leader" in (made.fault() or ""))
         seen = len(made.told)
         quorum.leader, quorum.epoch = 102, 2
@@ -146,7 +146,7 @@ async def test_unknown_records_are_told_and_one_that_matters_ends_the_following(
 
 
 async def test_a_log_that_cannot_be_read_is_not_loaded_again_for_the_same_records(monkeypatch: Any) -> None:
-    monkeypatch.setattr(source_module, "REFUSED_PAUSE_S", 0.001)
+    monkeypatch.setattr(source_module, "REFUSED_BACKOFF_S", 0.001)
     quorum = a_log()
     quorum.append(batch_bytes([b"\x01\x05\x09" + bytes(20)], 3), 1)
     async with running(quorum) as made:

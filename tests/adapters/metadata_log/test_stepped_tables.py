@@ -10,10 +10,10 @@ from typing import Any
 import pytest
 
 from ktui.adapters.cluster.events import SourceName, Stamp, TopicsReplaced, TopicState
-from ktui.adapters.cluster.partitions import differing_rows, rows_in
+from ktui.adapters.cluster.partitions import differing_rows, unpack_changed_rows
 from ktui.adapters.cluster.topics_of_source import SourceTopics
-from ktui.adapters.common.steps import at_once
-from ktui.adapters.metadata_log.decoding.batches import batches
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.plain_log import Record, batch_of
 
@@ -92,14 +92,14 @@ def test_a_storm_right_behind_a_snapshot_comes_to_the_same() -> None:
     told = [list(made()), *(changes(rng, 700, in_order=False) for _ in range(3))]
     loaded, followed = MetadataImage(), MetadataImage()
     for records in told:
-        at_once(loaded.load_batch(next(batches(batch_of(records)))))
+        run_steps_sync(loaded.load_batch(next(iter_log_batches(batch_of(records)))))
         taken(followed, records)
-    at_once(loaded.full_state_events(Stamp(SourceName.METADATA_LOG, 1.0)))
+    run_steps_sync(loaded.full_state_events(Stamp(SourceName.METADATA_LOG, 1.0)))
     assert tables(loaded) == tables(followed)
 
 
 def taken(image: MetadataImage, records: list[Record]) -> list[Any]:
-    return image.apply_batch(next(batches(batch_of(records))), seen_at=1.0)
+    return image.apply_batch(next(iter_log_batches(batch_of(records))), seen_at=1.0)
 
 
 def tables(image: MetadataImage) -> dict[bytes, bytes]:
@@ -115,9 +115,9 @@ def check_steps(event: TopicsReplaced, held: dict[bytes, TopicState]) -> int:
             assert step.before is held[state.id].table
             rows = [
                 row
-                for row in rows_in(step.rows)
+                for row in unpack_changed_rows(step.rows)
                 if row[1:4] != row[4:7] and (row[1], row[3]) != (row[4], row[6])
             ]
-            assert rows == list(rows_in(differing_rows(step.before, state.table)))
+            assert rows == list(unpack_changed_rows(differing_rows(step.before, state.table)))
             known += 1
     return known

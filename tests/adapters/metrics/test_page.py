@@ -22,13 +22,13 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.groups.ends import LeaderRanges
 from ktui.adapters.groups.model import GroupDetail, GroupType
 from ktui.adapters.live.connect import make_cluster
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.metrics.exporter import Exporter, page_of
-from ktui.adapters.metrics.packed import as_gzip, pack
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.metrics.exporter import MetricsExporter, build_metrics_page
+from ktui.adapters.metrics.packed import compress_piece, join_as_gzip
 from ktui.adapters.metrics.server import MetricsServer
-from ktui.adapters.metrics.text import Page, answer, pack_page
-from ktui.adapters.watching.health import Health
-from ktui.tui.cli.watch.running import listening_at
+from ktui.adapters.metrics.text import MetricsPage, compress_page, response_pieces
+from ktui.adapters.watching.health import WatcherHealth
+from ktui.tui.cli.watch.running import parse_listen_address
 from tests.support.programs.watch_process import HOST, samples
 from tests.tui.builders import NOW, kraft, partition, topic
 from tests.tui.made_up_groups import READER, detail, listed, part, view
@@ -48,17 +48,17 @@ def page(
     each: bool = True,
     of: ClusterSnapshot = CLUSTER,
     kind: GroupType = GroupType.CLASSIC,
-) -> Page:
+) -> MetricsPage:
     known = view(*(listed(one.name, type=kind) for one in groups), details={one.name: one for one in groups})
-    return page_of(ClusterPicture(of, groups=known), RANGES, NOW - 1, each_partition=each)
+    return build_metrics_page(ClusterState(of, groups=known), RANGES, NOW - 1, each_partition=each)
 
 
-def text_of(**pages: Page) -> str:
-    pieces = answer([pack_page(one, name) for name, one in pages.items()])
+def text_of(**pages: MetricsPage) -> str:
+    pieces = response_pieces([compress_page(one, name) for name, one in pages.items()])
     return b"".join(piece.text() for piece in pieces).decode()
 
 
-def read(one: Page) -> Mapping[str, float]:
+def read(one: MetricsPage) -> Mapping[str, float]:
     return samples(text_of(c=one))
 
 
@@ -163,7 +163,7 @@ def test_several_clusters_are_named_and_no_name_of_a_group_can_make_a_line() -> 
 
 @pytest.fixture
 def port() -> Iterator[int]:
-    first, second = pack_page(page(), "prod eu"), pack_page(page(BILLING), "test")
+    first, second = compress_page(page(), "prod eu"), compress_page(page(BILLING), "test")
     with MetricsServer(Address(HOST, 0), {"prod eu": lambda: first, "test": lambda: second}) as server:
         server.start()
         yield server.server_address[1]
@@ -195,23 +195,23 @@ def test_a_request_compresses_no_samples(port: int, monkeypatch: pytest.MonkeyPa
     plain = get(port, "/metrics")[1]
     monkeypatch.delattr(zlib, "compressobj")
     assert gzip.decompress(get(port, "/metrics", Accept_Encoding="gzip")[1]) == plain
-    assert read(Health().page())["ktui_up"] == 0  # these are packed at each request
+    assert read(WatcherHealth().page())["ktui_up"] == 0  # these are packed at each request
 
 
 @pytest.mark.parametrize("sizes", [(), (0,), (1, 0, 255, 256), (70_001, 3, 4_096, 4_097)])
 def test_packed_pieces_are_one_gzip_stream_with_the_right_checksum(sizes: tuple[int, ...]) -> None:
     texts = list(map(random.Random(1).randbytes, sizes))
     reader = zlib.decompressobj(16 + zlib.MAX_WBITS)
-    assert reader.decompress(as_gzip(list(map(pack, texts)))) == b"".join(texts)
+    assert reader.decompress(join_as_gzip(list(map(compress_piece, texts)))) == b"".join(texts)
     assert (reader.eof, reader.unused_data) == (True, b"")
 
 
 async def test_an_old_page_is_not_served_while_no_new_one_can_be_written(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    exporter = Exporter(make_cluster(ConnectionConfig(bootstrap_servers=(Address(HOST, 1),))), "c")
-    exporter.page = pack_page(page(), "c")
-    monkeypatch.setattr("ktui.adapters.metrics.exporter.page_of", lambda *_, **__: 1 / 0)
+    exporter = MetricsExporter(make_cluster(ConnectionConfig(bootstrap_servers=(Address(HOST, 1),))), "c")
+    exporter.page = compress_page(page(), "c")
+    monkeypatch.setattr("ktui.adapters.metrics.exporter.build_metrics_page", lambda *_, **__: 1 / 0)
     with pytest.raises(ExceptionGroup):
         await exporter.run()
     assert not exporter.page
@@ -223,16 +223,19 @@ async def test_no_answer_has_what_is_seen_to_be_deleted(
 ) -> None:
     monkeypatch.setattr("ktui.adapters.metrics.text._BLOCK_BYTES", block_bytes)
     cluster = make_cluster(ConnectionConfig(bootstrap_servers=(Address(HOST, 1),)))
-    exporter, details = Exporter(cluster, "c"), {name: replace(BILLING, name=name) for name in "abx"}
-    picture = ClusterPicture(CLUSTER, groups=view(*map(listed, "abx"), details=details))
+    exporter, details = MetricsExporter(cluster, "c"), {name: replace(BILLING, name=name) for name in "abx"}
+    picture = ClusterState(CLUSTER, groups=view(*map(listed, "abx"), details=details))
     exporter._render_page(picture, [RANGES], NOW - 1, each_partition=True)
-    monkeypatch.delattr("ktui.adapters.metrics.exporter.page_of")
+    monkeypatch.delattr("ktui.adapters.metrics.exporter.build_metrics_page")
 
     def served(snapshot: ClusterSnapshot, groups: str) -> list[str]:
         """Alone, and among other clusters."""
-        cluster.pictures.picture = ClusterPicture(snapshot, groups=view(*map(listed, groups)))
-        pieces = [*answer([exporter.current_page()]), *answer([exporter.current_page(), {}])]
-        return gzip.decompress(as_gzip(pieces)).decode().splitlines()
+        cluster.pictures.picture = ClusterState(snapshot, groups=view(*map(listed, groups)))
+        pieces = [
+            *response_pieces([exporter.current_page()]),
+            *response_pieces([exporter.current_page(), {}]),
+        ]
+        return gzip.decompress(join_as_gzip(pieces)).decode().splitlines()
 
     lines = served(CLUSTER, "abx")
     for deleted, snapshot, groups in (
@@ -245,7 +248,7 @@ async def test_no_answer_has_what_is_seen_to_be_deleted(
 
 
 def test_before_the_first_look_nothing_is_known_and_no_alerts_are_counted() -> None:
-    found = read(Health().page())
+    found = read(WatcherHealth().page())
     assert (found['ktui_not_known{what="everything"}'], found.get("ktui_alerts_firing")) == (1, None)
 
 
@@ -256,7 +259,7 @@ def test_a_port_that_is_taken(port: int) -> None:
 
 def reachable_hosts(*hosts: str) -> list[str]:
     """Listen as `--listen :PORT` does, and return the hosts at which the server accepts a connection."""
-    with MetricsServer(replace(listening_at(":9308"), port=0), {}) as server:
+    with MetricsServer(replace(parse_listen_address(":9308"), port=0), {}) as server:
         reached = []
         for host in hosts:
             with suppress(ConnectionRefusedError), socket.create_connection((host, server.server_address[1])):

@@ -11,10 +11,10 @@ import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.one_round import open_cluster
-from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.live.problems import ProblemDetector
 from ktui.adapters.polling.advertised import AdvertisedPoller
-from ktui.tui.clusters.glance import Health
-from ktui.tui.problems.verdict import verdict
+from ktui.tui.clusters.glance import ClusterHealth
+from ktui.tui.problems.verdict import health_verdict
 from ktui.widgets.text.cells import Tone
 from tests.support.clusters.foreign import BROKERS, MISSING, Foreign, refusing
 from tests.support.network.strangers import closed_port
@@ -36,7 +36,7 @@ async def test_the_header_names_the_advertised_address(server: Foreign) -> None:
         ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
     ) as cluster:
         snapshot = await cluster.with_reachability(await cluster.snapshot())
-    header = verdict(snapshot, ProblemWatch().check(snapshot, now=time.time()))
+    header = health_verdict(snapshot, ProblemDetector().check(snapshot, now=time.time()))
     assert (header.words, header.tone) == (
         f"cannot reach advertised 127.0.0.1:{server.elsewhere[1]}",
         Tone.BAD,
@@ -62,7 +62,7 @@ def test_the_list_of_clusters_names_the_address_until_one_broker_is_reachable(
     server: Foreign, knowing: Knowing
 ) -> None:
     known = knowing(profile("a", server.address))
-    silent = becomes(known, "a", lambda glance: glance.health is Health.SILENT)
+    silent = becomes(known, "a", lambda glance: glance.health is ClusterHealth.SILENT)
     assert silent.trouble == f"cannot reach advertised 127.0.0.1:{server.elsewhere[1]}"
     del server.elsewhere[3]
     known.by_name["a"].refresh(with_login=False)

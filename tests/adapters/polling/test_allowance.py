@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from ktui.adapters.polling.poller import SAVED_S, Allowance
+from ktui.adapters.polling.poller import BURST_WINDOW_S, TrafficLimiter
 
 
 class Clock:
@@ -19,16 +19,16 @@ class Clock:
 def test_the_mean_stays_under_the_limit_however_uneven_the_answers_are(seed: int) -> None:
     rng, clock = random.Random(seed), Clock()
     limit = rng.choice([10_000, 250_000])
-    allowance, moved, began = Allowance(limit, clock=clock), 0, clock.now
+    allowance, moved, began = TrafficLimiter(limit, clock=clock), 0, clock.now
     for _ in range(500):
         moved += rng.choice([100, 5_000, 400_000])
         clock.now += allowance.wait_s(moved) + rng.random()
-        assert moved <= limit * (clock.now - began + SAVED_S) + 1
+        assert moved <= limit * (clock.now - began + BURST_WINDOW_S) + 1
 
 
 def test_what_was_not_spent_is_not_saved_for_long() -> None:
     clock = Clock()
-    allowance = Allowance(1_000, clock=clock)
+    allowance = TrafficLimiter(1_000, clock=clock)
     clock.now += 3_600
     assert allowance.wait_s(0) == 0
-    assert allowance.wait_s(15_000) == pytest.approx(15 - SAVED_S)
+    assert allowance.wait_s(15_000) == pytest.approx(15 - BURST_WINDOW_S)

@@ -8,7 +8,7 @@ import pytest
 from ktui.adapters.client.requests.describe_cluster import ClusterDescription, DescribedBroker
 from ktui.adapters.cluster.events import BrokersChanged, SourceState
 from ktui.adapters.cluster.model import NO_BROKER, Mode
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NoResponseError, WrongCluster
+from ktui.adapters.common.errors import ConnectError, ConnectStep, NoResponseError, WrongClusterError
 from ktui.adapters.polling import brokers as module
 from ktui.adapters.polling.brokers import BrokersPoller
 from tests.adapters.polling.poll_states import NowhereLink, state
@@ -81,7 +81,7 @@ async def test_that_no_broker_answers_is_a_fault_until_one_does(monkeypatch: pyt
 
 def test_brokers_of_another_cluster_do_answer() -> None:
     room, told = state()
-    BrokersPoller(room, lambda were_known: None).on_failure(WrongCluster("another one"))
+    BrokersPoller(room, lambda were_known: None).on_failure(WrongClusterError("another one"))
     fault = told.last(SourceState)
     assert isinstance(fault, SourceState)
     assert (fault.what, fault.where) != NO_BROKER
@@ -99,7 +99,7 @@ async def test_a_broker_that_refuses_connections_is_missing_when_no_controller_c
 
     async def versions(link: NowhereLink) -> None:
         if link.node in refusing and not is_restarted:
-            raise ConnectFailed(f"host{link.node}:9092", ConnectStep.CONNECT, "connection refused")
+            raise ConnectError(f"host{link.node}:9092", ConnectStep.CONNECT, "connection refused")
 
     monkeypatch.setattr(module, "describe_cluster", describe)
     monkeypatch.setattr(module, "api_versions", versions)
@@ -124,7 +124,7 @@ async def test_a_broker_that_the_restored_quorum_does_not_fence_is_up_again(
 
     async def versions(link: NowhereLink) -> None:
         if link.node == 2:
-            raise ConnectFailed("host2:9092", ConnectStep.CONNECT, "connection refused")
+            raise ConnectError("host2:9092", ConnectStep.CONNECT, "connection refused")
 
     monkeypatch.setattr(module, "describe_cluster", describe)
     monkeypatch.setattr(module, "api_versions", versions)

@@ -11,7 +11,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.describe_cluster import ClusterDescription, DescribedBroker
 from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep
+from ktui.adapters.common.errors import ConnectError, ConnectStep
 from ktui.adapters.live import broker_source as module
 from ktui.adapters.live.broker_source import PollSource
 from ktui.adapters.polling import brokers, mode_and_log_dirs
@@ -21,15 +21,15 @@ from tests.adapters.polling.poll_states import NowherePool, Told
 async def test_a_broker_that_is_up_before_it_takes_connections_is_soon_asked_again(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    answers: list[LogDirs | ConnectFailed] = [
-        ConnectFailed("h:1", ConnectStep.CONNECT, "connection refused"),
+    answers: list[LogDirs | ConnectError] = [
+        ConnectError("h:1", ConnectStep.CONNECT, "connection refused"),
         LogDirs((), {}, 0),
     ]
     has_told = asyncio.Event()
 
     async def describe_log_dirs(_: object) -> LogDirs:
         answer = answers.pop(0)
-        if isinstance(answer, ConnectFailed):
+        if isinstance(answer, ConnectError):
             raise answer
         has_told.set()
         return answer
@@ -39,7 +39,7 @@ async def test_a_broker_that_is_up_before_it_takes_connections_is_soon_asked_aga
 
     monkeypatch.setattr(mode_and_log_dirs, "describe_log_dirs", describe_log_dirs)
     monkeypatch.setattr(brokers, "describe_cluster", describe_cluster)
-    monkeypatch.setattr(module, "SETTLED_S", 0.05)
+    monkeypatch.setattr(module, "BROKER_STARTUP_GRACE_S", 0.05)
     pool = cast(BrokerPool, NowherePool())
     pool.security = PLAINTEXT  # type: ignore[misc]
     polling = PollSource(ConnectionConfig(), pool, pool)

@@ -13,8 +13,8 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
-    ClusterMismatch,
-    ConnectFailed,
+    ClusterMismatchError,
+    ConnectError,
     ConnectStep,
     NoResponseError,
     RequestError,
@@ -45,7 +45,7 @@ class Voices:
         monkeypatch.setattr(module, "describe_quorum", self._describe)
         monkeypatch.setattr(configured, "describe_broker_configs", self._describe_settings)
         monkeypatch.setattr(module, "ROUND_S", 0.05)
-        monkeypatch.setattr(module, "PATIENCE_S", 0.0)
+        monkeypatch.setattr(module, "UNKNOWN_AFTER_S", 0.0)
 
     async def _describe_settings(self, *_: object, **__: object) -> dict[str, ConfigValue]:
         return self.settings
@@ -111,7 +111,7 @@ async def test_when_the_leader_is_gone_everybody_is_asked_and_the_new_one_counts
 async def test_the_rest_between_two_slow_rounds_is_not_taken_for_silence(
     voices: Voices, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(module, "PATIENCE_S", PATIENCE_S)
+    monkeypatch.setattr(module, "UNKNOWN_AFTER_S", PATIENCE_S)
     room, told = state()
     question = ControllerPoller(room)
     voices.says = {1: answer(102, 7, tells_listeners=False)}
@@ -140,7 +140,7 @@ async def test_a_cluster_that_was_made_anew_at_the_same_addresses_begins_its_epo
     question = ControllerPoller(room)
     voices.says = {1: answer(102, 57, tells_listeners=False)}
     await question.poll()
-    voices.says = dict.fromkeys((1, 2, 3), ConnectFailed("h:1", ConnectStep.CONNECT, "refused"))
+    voices.says = dict.fromkeys((1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused"))
     for _ in range(3):
         await question.poll()
     voices.says = dict.fromkeys((1, 2, 3), answer(101, 1, tells_listeners=False))
@@ -169,7 +169,7 @@ async def test_a_cluster_that_took_the_place_of_another_in_a_moment_is_believed(
         (RequestError(6, "NOT_LEADER_OR_FOLLOWER"), "no quorum leader"),
         (NoResponseError("time is up"), "no quorum leader"),
         (AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED"), "needs Describe on Cluster"),
-        (ConnectFailed("h:1", ConnectStep.CONNECT, "refused"), "no broker or controller is responding"),
+        (ConnectError("h:1", ConnectStep.CONNECT, "refused"), "no broker or controller is responding"),
     ],
 )
 async def test_without_a_leader_the_reason_is_told(voices: Voices, said: AdapterError, reason: str) -> None:
@@ -186,7 +186,7 @@ async def test_without_a_leader_the_reason_is_told(voices: Voices, said: Adapter
 
 async def test_to_say_that_nobody_answers_is_not_to_have_heard_somebody(voices: Voices) -> None:
     room, _ = state()
-    voices.says = dict.fromkeys((1, 2, 3), ConnectFailed("h:1", ConnectStep.CONNECT, "refused"))
+    voices.says = dict.fromkeys((1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused"))
     question = ControllerPoller(room)
     for _ in range(3):
         await question.poll()
@@ -231,7 +231,7 @@ async def test_a_controller_that_answers_says_nothing_of_the_brokers(voices: Voi
 async def test_while_brokers_wait_for_a_leader_that_hangs_the_other_controllers_are_found(
     voices: Voices, monkeypatch: pytest.MonkeyPatch, named: tuple[int, ...]
 ) -> None:
-    monkeypatch.setattr(module, "PATIENCE_S", PATIENCE_S)
+    monkeypatch.setattr(module, "UNKNOWN_AFTER_S", PATIENCE_S)
     name = "controller.quorum.voters"
     voters = "101@c:101,102@c:102,103@c:103"
     voices.settings = {
@@ -252,7 +252,7 @@ async def test_controllers_of_another_cluster_are_told_and_not_believed(
     async def cluster_of(link: NowhereLink) -> str | None:
         return {HERE[101]: "theirs", HERE[102]: "ours"}.get(link.node)  # type: ignore[call-overload]
 
-    monkeypatch.setattr(module, "cluster_of_controller", cluster_of)
+    monkeypatch.setattr(module, "read_controller_cluster_id", cluster_of)
     room, told = state(bootstrap_controllers=tuple(HERE.values()))
     room.cluster_id = "ours"
     voices.says = {HERE[101]: answer(101, 99), HERE[102]: answer(102, 7)}
@@ -275,7 +275,7 @@ async def test_a_controller_stays_foreign_until_it_reports_our_cluster_id(
     async def cluster_of(link: NowhereLink) -> str | None:
         return next(ids)
 
-    monkeypatch.setattr(module, "cluster_of_controller", cluster_of)
+    monkeypatch.setattr(module, "read_controller_cluster_id", cluster_of)
     monkeypatch.setattr(module, "RECHECK_PERIOD_S", 0.0)
     room, _ = state(bootstrap_controllers=(HERE[101],))
     room.cluster_id = "ours"
@@ -290,7 +290,7 @@ async def test_a_controller_stays_foreign_until_it_reports_our_cluster_id(
 async def test_the_mismatch_at_a_leader_address_ends_when_another_controller_leads(voices: Voices) -> None:
     room, _ = state()
     question = ControllerPoller(room)
-    voices.says = {1: answer(102, 7), HERE[102]: ClusterMismatch(str(HERE[102]), "theirs", "ours")}
+    voices.says = {1: answer(102, 7), HERE[102]: ClusterMismatchError(str(HERE[102]), "theirs", "ours")}
     await question.poll()
     await until(lambda: bool(room.fault_locations("controller address")))
     await question.poll()

@@ -8,26 +8,30 @@ import pytest
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse
 from ktui.adapters.client.requests.metadata_log import Leader
 from ktui.adapters.cluster.events import ControllersAsked
-from ktui.adapters.cluster.model import AskedController, Quorum, QuorumReplica
+from ktui.adapters.cluster.model import ControllerProbe, Quorum, QuorumReplica
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
+    AuthenticationError,
     AuthorizationError,
-    ConnectFailed,
+    ConnectError,
     ConnectStep,
-    LoginRefused,
     NoResponseError,
-    WayFailed,
+    TunnelConnectError,
 )
 from ktui.adapters.polling import each_controller as module
-from ktui.adapters.polling.configured import Configured
-from ktui.adapters.polling.each_controller import EachControllerPoller, is_there, why
+from ktui.adapters.polling.configured import ConfiguredControllers
+from ktui.adapters.polling.each_controller import (
+    EachControllerPoller,
+    is_node_responding,
+    short_failure_reason,
+)
 from ktui.adapters.polling.poller import PollState
 from tests.adapters.polling.poll_states import NowhereLink, Told, state
 
 NOW = 1_000.0
 HERE = {node: Address("c", node) for node in (101, 102, 103)}
-REFUSED = ConnectFailed("c:1", ConnectStep.CONNECT, "connection refused")
+REFUSED = ConnectError("c:1", ConnectStep.CONNECT, "connection refused")
 CANDIDATE = Leader(None, 9, {})
 
 
@@ -43,10 +47,10 @@ class Controllers:
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.says: dict[Address, Leader | AdapterError] = dict.fromkeys(HERE.values(), Leader(101, 7, {}))
         self.asked: list[object] = []
-        self.configured: Configured | AdapterError = NoResponseError("no broker tells")
+        self.configured: ConfiguredControllers | AdapterError = NoResponseError("no broker tells")
         self.now = NOW
         monkeypatch.setattr(module, "known_leader", self._known_leader)
-        monkeypatch.setattr(module, "configured_controllers", self._configured)
+        monkeypatch.setattr(module, "fetch_configured_controllers", self._configured)
         monkeypatch.setattr(module, "controllers_by_id", self._by_id)
         monkeypatch.setattr(module.time, "time", lambda: self.now)
 
@@ -58,7 +62,7 @@ class Controllers:
             raise said
         return said
 
-    async def _configured(self, _: PollState) -> Configured:
+    async def _configured(self, _: PollState) -> ConfiguredControllers:
         if isinstance(self.configured, AdapterError):
             raise self.configured
         return self.configured
@@ -74,7 +78,7 @@ def controllers(monkeypatch: pytest.MonkeyPatch) -> Controllers:
     return Controllers(monkeypatch)
 
 
-def told_last(told: Told) -> dict[int | None, AskedController]:
+def told_last(told: Told) -> dict[int | None, ControllerProbe]:
     event = told.last(ControllersAsked)
     assert isinstance(event, ControllersAsked)
     return {each.id: each for each in event.controllers}
@@ -102,9 +106,9 @@ async def test_a_lost_quorum_is_told_controller_by_controller(controllers: Contr
     question.learn(None)
     await question.poll()
     assert told_last(told) == {
-        101: AskedController(101, "c:101", False, NOW, "connection refused", log_end=1010),
-        102: AskedController(102, "c:102", False, NOW - 24, "connection refused", log_end=1020),
-        103: AskedController(103, "c:103", True, None, None, None, 9, 1030),
+        101: ControllerProbe(101, "c:101", False, NOW, "connection refused", log_end=1010),
+        102: ControllerProbe(102, "c:102", False, NOW - 24, "connection refused", log_end=1020),
+        103: ControllerProbe(103, "c:103", True, None, None, None, 9, 1030),
     }
 
 
@@ -152,10 +156,12 @@ async def test_once_all_are_well_again_they_are_asked_a_last_time(controllers: C
 
 
 @pytest.mark.parametrize(
-    "configured", [Configured(HERE, ()), Configured({}, tuple(HERE.values()))], ids=["voters", "addresses"]
+    "configured",
+    [ConfiguredControllers(HERE, ()), ConfiguredControllers({}, tuple(HERE.values()))],
+    ids=["voters", "addresses"],
 )
 async def test_whoever_comes_after_the_loss_finds_them_in_the_settings_of_a_broker(
-    controllers: Controllers, configured: Configured
+    controllers: Controllers, configured: ConfiguredControllers
 ) -> None:
     controllers.configured = configured
     controllers.says[HERE[101]] = REFUSED
@@ -176,7 +182,7 @@ async def test_addresses_without_ids_are_told_where_nobody_names_them(controller
     question = EachControllerPoller(room)
     question.learn(None)
     await question.poll()
-    assert told_last(told) == {None: AskedController(None, "c:101", False, None, "connection refused")}
+    assert told_last(told) == {None: ControllerProbe(None, "c:101", False, None, "connection refused")}
 
 
 async def test_who_has_no_id_is_not_taken_for_another(controllers: Controllers) -> None:
@@ -184,7 +190,7 @@ async def test_who_has_no_id_is_not_taken_for_another(controllers: Controllers) 
     controllers.says = {address: AuthorizationError(31, "refused") for address in HERE.values()} | {
         HERE[103]: REFUSED
     }
-    controllers.configured = Configured({}, tuple(HERE.values()))
+    controllers.configured = ConfiguredControllers({}, tuple(HERE.values()))
     room, told = state()
     question = EachControllerPoller(room)
     question.learn(None)
@@ -202,22 +208,25 @@ async def test_who_has_no_id_is_not_taken_for_another(controllers: Controllers) 
     ("error", "answers"),
     [
         (REFUSED, False),
-        (ConnectFailed("c:1", ConnectStep.PROTOCOL, "no response within 1 s"), False),
+        (ConnectError("c:1", ConnectStep.PROTOCOL, "no response within 1 s"), False),
         (NoResponseError("timed out"), False),
-        (LoginRefused("c:1", ConnectStep.SASL, "authentication failed"), True),
+        (AuthenticationError("c:1", ConnectStep.SASL, "authentication failed"), True),
         (AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED"), True),
-        (ConnectFailed("c:1", ConnectStep.NAME, "does not resolve"), None),
-        (WayFailed("c:1", "the proxy does not answer"), None),
+        (ConnectError("c:1", ConnectStep.NAME, "does not resolve"), None),
+        (TunnelConnectError("c:1", "the proxy does not answer"), None),
     ],
     ids=str,
 )
 def test_who_refuses_us_is_there(error: AdapterError, answers: bool | None) -> None:
-    assert is_there(error) is answers
+    assert is_node_responding(error) is answers
 
 
 @pytest.mark.parametrize("seconds", ["1", "0.618"])
 def test_silence_is_told_alike_however_long_somebody_waited(seconds: str) -> None:
-    assert why(ConnectFailed("c:1", ConnectStep.PROTOCOL, f"no response within {seconds} s")) == "no response"
+    assert (
+        short_failure_reason(ConnectError("c:1", ConnectStep.PROTOCOL, f"no response within {seconds} s"))
+        == "no response"
+    )
 
 
 async def test_a_voter_that_the_leader_lost_is_asked_too(controllers: Controllers) -> None:

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 import pytest
 
-from ktui.adapters.client.requests.topic_partitions import PAGE, ElrPartition
+from ktui.adapters.client.requests.topic_partitions import PARTITIONS_PER_PAGE, ElrPartition
 from ktui.adapters.cluster.elections import CandidatesByTopic, LeaderCandidates
 from ktui.adapters.cluster.events import EligibleLeadersObserved
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
@@ -26,7 +26,7 @@ class Stage:
         self._snapshot = ClusterSnapshot()
         poll_state, self._events = state(mode)
         self._poller = EligibleLeadersPoller(poll_state, lambda: self._snapshot)
-        monkeypatch.setattr(eligible_leaders, "describe_partitions_of", self._describe)
+        monkeypatch.setattr(eligible_leaders, "describe_partitions_by_topic", self._describe)
 
     async def _describe(self, _: object, names: Sequence[str]) -> dict[str, list[ElrPartition]]:
         self.requests.append(names)
@@ -53,7 +53,7 @@ async def test_a_large_outage_is_described_one_page_per_round(monkeypatch: pytes
     monkeypatch.setattr(eligible_leaders, "REFRESH_S", 1e6)
     stage = Stage(monkeypatch)
     for _ in range(3):
-        await stage.poll(*(offline(name, PAGE // 2) for name in "abc"))
+        await stage.poll(*(offline(name, PARTITIONS_PER_PAGE // 2) for name in "abc"))
     assert stage.requests == [["a", "b"], ["c"]]
 
 

@@ -8,8 +8,8 @@ import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.metadata.request import encode_metadata
-from ktui.adapters.common.errors import ConnectFailed
-from ktui.adapters.polling.head_start import head_start
+from ktui.adapters.common.errors import ConnectError
+from ktui.adapters.polling.head_start import prefetch_metadata
 from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.client.requests.metadata.answers import answer
 from tests.support.patience import PATIENCE_S
@@ -21,10 +21,10 @@ ASK = f"""
 import asyncio, sys
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.polling.head_start import head_start
+from ktui.adapters.polling.head_start import prefetch_metadata
 
 async def ask():
-    ahead = await head_start(ConnectionConfig(bootstrap_servers=parse_addresses(sys.argv[1], "")))
+    ahead = await prefetch_metadata(ConnectionConfig(bootstrap_servers=parse_addresses(sys.argv[1], "")))
     exec({REPORT!r}, {{}})
     await ahead.topics
 
@@ -36,7 +36,7 @@ async def test_the_question_is_on_its_way_when_it_returns() -> None:
     is_asked = asyncio.Event()
     stub = Stub({METADATA: lambda asked: NO_TOPICS if asked.tail.endswith(ID_REQUEST) else is_asked.set()})
     async with running(stub):
-        ahead = await head_start(ConnectionConfig(bootstrap_servers=(stub.address,)))
+        ahead = await prefetch_metadata(ConnectionConfig(bootstrap_servers=(stub.address,)))
         assert ahead is not None
         await asyncio.wait_for(is_asked.wait(), PATIENCE_S)
         assert not ahead.topics.done()
@@ -56,15 +56,18 @@ async def test_a_failure_waits_for_who_needs_the_answer() -> None:
     stub = Stub()
     async with running(stub):
         pass
-    ahead = await head_start(ConnectionConfig(bootstrap_servers=(stub.address,)))
+    ahead = await prefetch_metadata(ConnectionConfig(bootstrap_servers=(stub.address,)))
     assert ahead is not None
-    with pytest.raises(ConnectFailed):
+    with pytest.raises(ConnectError):
         await ahead.topics
 
 
 async def test_nobody_is_asked_where_another_source_tells_of_topics() -> None:
-    assert await head_start(ConnectionConfig(zookeeper="127.0.0.1:1")) is None
+    assert await prefetch_metadata(ConnectionConfig(zookeeper="127.0.0.1:1")) is None
     stub = Stub()
     async with running(stub):
-        assert await head_start(ConnectionConfig(bootstrap_servers=(stub.address,), live_log=True)) is None
+        assert (
+            await prefetch_metadata(ConnectionConfig(bootstrap_servers=(stub.address,), live_log=True))
+            is None
+        )
     assert not stub.connections

@@ -12,9 +12,9 @@ from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.client.requests.metadata import missing
 from ktui.adapters.client.requests.metadata.request import RawMetadata
 from ktui.adapters.cluster.events import ClusterEvent
-from ktui.adapters.cluster.model import HIDDEN, NONE_TOLD
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_TOPICS_RETURNED
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
-from ktui.adapters.live.reducer import Reducer
+from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.polling import hidden_topics, mode_and_log_dirs
 from ktui.adapters.polling import topics as module
 from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller
@@ -66,9 +66,9 @@ class Login:
         monkeypatch.setattr(module, "fetch_metadata", brokers.metadata)
         monkeypatch.setattr(missing, "fetch_metadata", brokers.metadata)
         monkeypatch.setattr(hidden_topics, "describe_log_dirs", brokers.log_dirs)
-        monkeypatch.setattr(hidden_topics, "LOOK_S", 0.0)
+        monkeypatch.setattr(hidden_topics, "CHECK_INTERVAL_S", 0.0)
         self.state, _ = state()
-        self.reducer = Reducer()
+        self.reducer = TimelineReducer()
         self.state.sink = self._take
         self.question = TopicsPoller(self.state, lambda new, gone, short: None, counts_hidden=True)
 
@@ -101,7 +101,7 @@ async def test_a_right_that_is_taken_away_deletes_no_topic(monkeypatch: pytest.M
     brokers.seen = {"payments"}
     assert await login.look() == ["payments"]
     assert login.told == []
-    assert login.faults == {HIDDEN: "needs Describe on Topic for 1 more topic"}
+    assert login.faults == {HIDDEN_TOPICS: "needs Describe on Topic for 1 more topic"}
     brokers.seen = {"orders", "payments"}
     assert await login.look() == ["orders", "payments"]
     assert (login.told, login.faults) == ([], {})
@@ -125,11 +125,11 @@ async def test_topics_that_only_disks_name_are_counted(monkeypatch: pytest.Monke
     brokers = Brokers({"a", "b", "c", "orders"}, {"orders"})
     login = Login(brokers, monkeypatch)
     assert await login.look() == ["orders"]
-    assert login.faults == {HIDDEN: "needs Describe on Topic for 3 more topics"}
+    assert login.faults == {HIDDEN_TOPICS: "needs Describe on Topic for 3 more topics"}
     assert login.reducer.snapshot.hides_topics
     brokers.there = {"a", "orders"}
     await login.look()
-    assert login.faults == {HIDDEN: "needs Describe on Topic for 1 more topic"}
+    assert login.faults == {HIDDEN_TOPICS: "needs Describe on Topic for 1 more topic"}
 
 
 async def test_topics_that_are_told_before_the_brokers_do_not_hide_the_others(
@@ -150,7 +150,7 @@ async def test_topics_that_are_told_before_the_brokers_do_not_hide_the_others(
     login.state.brokers = known
     login.state.orient()
     assert await asking == ["orders"]
-    assert login.faults == {HIDDEN: "needs Describe on Topic for 2 more topics"}
+    assert login.faults == {HIDDEN_TOPICS: "needs Describe on Topic for 2 more topics"}
 
 
 @pytest.mark.parametrize(
@@ -171,7 +171,7 @@ async def test_no_topic_told_is_not_none(
     """Who may describe the cluster need not see any of its topics."""
     login = Login(Brokers(there, set(), disks), monkeypatch)
     await login.look()
-    assert login.faults.get(NONE_TOLD) == reason
+    assert login.faults.get(NO_TOPICS_RETURNED) == reason
     assert login.reducer.snapshot.knows_topics is (reason is None)
 
 
@@ -188,7 +188,7 @@ async def test_whether_there_are_more_topics_may_not_be_known(
         with pytest.raises(AuthorizationError):
             await LogDirsPoller(login.state).poll_broker(1)
     assert await login.look() == ["orders"]
-    assert login.faults == {HIDDEN: "needs Describe on Cluster to check for hidden topics"}
+    assert login.faults == {HIDDEN_TOPICS: "needs Describe on Cluster to check for hidden topics"}
 
 
 @pytest.mark.parametrize("is_large", [False, True])
@@ -198,10 +198,10 @@ async def test_a_timeout_does_not_mean_that_no_topic_is_hidden(
     brokers = Brokers({"orders", "payroll"}, {"orders"}, NoResponseError("timed out"))
     login = Login(brokers, monkeypatch)
     if is_large:
-        monkeypatch.setattr(hidden_topics, "SMALL_BYTES", 0)
+        monkeypatch.setattr(hidden_topics, "LARGE_METADATA_BYTES", 0)
         login.question.hidden.counts_at_any_size = True
     await login.look()
-    assert login.faults == {HIDDEN: "broker 1 did not list its replicas: timed out"}
+    assert login.faults == {HIDDEN_TOPICS: "broker 1 did not list its replicas: timed out"}
     brokers.there, brokers.disks = {"orders"}, None
     await login.look()
     assert login.faults == {}
@@ -212,7 +212,7 @@ async def test_disks_that_somebody_else_asks_are_not_asked_again(monkeypatch: py
     login = Login(brokers, monkeypatch)
     login.state.on_disk.update({1: {"a", "orders"}, 2: {"orders"}, 3: set()})
     await login.look()
-    assert login.faults == {HIDDEN: "needs Describe on Topic for 1 more topic"}
+    assert login.faults == {HIDDEN_TOPICS: "needs Describe on Topic for 1 more topic"}
     assert brokers.asked_disks == []
 
 
@@ -220,11 +220,11 @@ async def test_a_large_cluster_is_asked_once_where_no_topic_may_be_missed(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     login = Login(Brokers({"a", "orders"}, {"orders"}), monkeypatch)
-    monkeypatch.setattr(hidden_topics, "SMALL_BYTES", 0)
+    monkeypatch.setattr(hidden_topics, "LARGE_METADATA_BYTES", 0)
     await login.look()
     assert not login.brokers.asked_disks
     login.question.hidden.counts_at_any_size = True
     for _ in range(2):
         await login.look()
-        assert login.faults == {HIDDEN: "needs Describe on Topic for 1 more topic"}
+        assert login.faults == {HIDDEN_TOPICS: "needs Describe on Topic for 1 more topic"}
     assert login.brokers.asked_disks == [1, 2, 3]

@@ -14,7 +14,7 @@ from ktui.adapters.polling.internal_topics import InternalTopicsPoller
 from ktui.tui.cli.cluster.doctor import _run_doctor
 from ktui.tui.cli.cluster.status import _run_status
 from ktui.tui.cli.groups.listing import list_groups
-from ktui.tui.cli.groups.why import why_group
+from ktui.tui.cli.groups.why import diagnose_group
 from tests.adapters.polling.poll_states import state
 from tests.support.clusters.foreign import MISSING, Foreign, refusing
 from tests.support.patience import PATIENCE_S
@@ -65,7 +65,7 @@ async def test_commands_name_the_setting(server: Foreign, capsys: pytest.Capture
     assert CAUSE in capsys.readouterr().out
     assert await list_groups(target, with_lag=False, as_json=False) == 0
     assert CAUSE in capsys.readouterr().err
-    assert await why_group(target, "app", most_s=1, as_json=False) == 1
+    assert await diagnose_group(target, "app", most_s=1, as_json=False) == 1
     assert CAUSE in capsys.readouterr().err
     assert await _run_doctor(target, None, retry_zookeeper=False) == 1
     printed = capsys.readouterr().out

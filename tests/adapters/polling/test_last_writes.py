@@ -5,16 +5,16 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.cluster.partitions import Partition, table_of
+from ktui.adapters.cluster.partitions import Partition, build_table
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import NoResponseError, NotSupported
-from ktui.adapters.polling.last_writes import MOST, fetch_last_writes
+from ktui.adapters.common.errors import NoResponseError, NotSupportedError
+from ktui.adapters.polling.last_writes import MAX_BATCH_PARTITIONS, fetch_last_writes
 from tests.adapters.client.fake_cluster import FakeCluster
 
 
 def topic(name: str, *leaders: int) -> Topic:
     rows = (Partition(index, leader, 0, (1, 2), (1, 2), (), -1) for index, leader in enumerate(leaders))
-    return Topic(name, None, False, table_of(rows))
+    return Topic(name, None, False, build_table(rows))
 
 
 async def last_writes(cluster: FakeCluster) -> dict[str, int | None]:
@@ -39,21 +39,26 @@ async def test_what_one_partition_hides_is_not_known() -> None:
 
 
 async def test_no_more_is_asked_than_a_cluster_bears() -> None:
-    cluster = FakeCluster({"huge": [1] * (MOST + 1)})
+    cluster = FakeCluster({"huge": [1] * (MAX_BATCH_PARTITIONS + 1)})
     assert await last_writes(cluster) == {}
     assert cluster.requests == []
 
 
 async def test_large_topics_hide_no_others() -> None:
     """More partitions than may be asked for at once are asked for one after the other."""
-    large = MOST - 1
+    large = MAX_BATCH_PARTITIONS - 1
     cluster = FakeCluster(
-        {"a-huge": [1] * (MOST + 1), "first": [1] * large, "second": [2] * large, "small": [3]},
+        {
+            "a-huge": [1] * (MAX_BATCH_PARTITIONS + 1),
+            "first": [1] * large,
+            "second": [2] * large,
+            "small": [3],
+        },
         timestamps={("first", 0): 1, ("second", 0): 2, ("small", 0): 3},
     )
     assert await last_writes(cluster) == {"first": 1, "second": 2, "small": 3}
 
 
 async def test_an_old_cluster_says_so() -> None:
-    with pytest.raises(NotSupported):
+    with pytest.raises(NotSupportedError):
         await last_writes(FakeCluster(highest={ApiKey.LIST_OFFSETS: 5}))

@@ -4,8 +4,8 @@ import asyncio
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.lane_connection import LaneTraffic
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NoResponseError
-from ktui.adapters.polling.poller import Poller, PollState, next_beat
+from ktui.adapters.common.errors import ConnectError, ConnectStep, NoResponseError
+from ktui.adapters.polling.poller import Poller, PollState, next_poll_time
 from tests.adapters.polling.poll_states import state
 from tests.support.patience import PATIENCE_S
 
@@ -41,7 +41,7 @@ async def run(question: Scripted) -> None:
 
 async def test_a_fault_is_told_once_and_ends_with_the_first_success() -> None:
     room, told = state()
-    refused = ConnectFailed("h:1", ConnectStep.CONNECT, "refused")
+    refused = ConnectError("h:1", ConnectStep.CONNECT, "refused")
     await run(Scripted(room, refused, refused, None, None))
     assert told.reasons("the weather") == ["h:1: connect: refused", None]
 
@@ -78,10 +78,12 @@ async def test_hurry_ends_the_rest_at_once() -> None:
 
 
 def test_what_is_asked_every_second_or_less_is_due_in_the_same_moments() -> None:
-    assert [next_beat(started, 1.0) for started in (7.0, 7.003, 7.4, 7.85)] == [8.0] * 4
-    assert next_beat(7.95, 1.0) == 9.0, "a loop that is late does not ask twice"
-    assert [next_beat(7.4, period_s) for period_s in (1.5, 5.0, 8.5)] == [9.0, 13.0, 16.0], "none too soon"
-    assert next_beat(7.4, 0.25) == 7.65, "who is in a hurry does not wait for others"
+    assert [next_poll_time(started, 1.0) for started in (7.0, 7.003, 7.4, 7.85)] == [8.0] * 4
+    assert next_poll_time(7.95, 1.0) == 9.0, "a loop that is late does not ask twice"
+    assert [next_poll_time(7.4, period_s) for period_s in (1.5, 5.0, 8.5)] == [9.0, 13.0, 16.0], (
+        "none too soon"
+    )
+    assert next_poll_time(7.4, 0.25) == 7.65, "who is in a hurry does not wait for others"
 
 
 class Thirsty(Poller):

@@ -14,9 +14,14 @@ from ktui.adapters.client.requests.topic_settings import TopicSettingsResponse
 from ktui.adapters.cluster.events import SettingsChanged
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import AuthorizationError, NoResponseError, RequestError, RequestWithheld
+from ktui.adapters.common.errors import (
+    AuthorizationError,
+    NoResponseError,
+    RequestError,
+    RequestWithheldError,
+)
 from ktui.adapters.polling import settings as module
-from ktui.adapters.polling.settings import AT_ONCE, BATCH, ZOOKEEPER_BATCH, SettingsPoller
+from ktui.adapters.polling.settings import BATCH, MAX_IN_FLIGHT, ZOOKEEPER_BATCH, SettingsPoller
 from tests.adapters.polling.poll_states import NowhereLink, state
 
 
@@ -69,14 +74,14 @@ async def test_what_matters_goes_first_in_bounded_batches_of_which_some_are_unde
 ) -> None:
     room, _ = state()
     question = SettingsPoller(room)
-    names = [f"t{i:05}" for i in range((AT_ONCE + 1) * BATCH)]
+    names = [f"t{i:05}" for i in range((MAX_IN_FLIGHT + 1) * BATCH)]
     room.watched = frozenset(names[-1:])
     question.on_names(names, [], names[-3:])
     assert not question.all_asked.is_set()
     await question.poll()
     assert broker.asked[0][0] == names[-1]
     assert set(names[-3:]) == set(broker.asked[0][:3])
-    assert [len(asked) for asked in broker.asked] == [BATCH] * AT_ONCE
+    assert [len(asked) for asked in broker.asked] == [BATCH] * MAX_IN_FLIGHT
     assert not question.all_asked.is_set()
     await question.poll()
     assert question.all_asked.is_set()
@@ -100,14 +105,14 @@ async def test_a_withheld_request_ends_the_round_and_leaves_its_topics_due(
 
     async def withhold(link: NowhereLink, names: Sequence[str], keys: Sequence[str]) -> TopicSettingsResponse:
         attempts.append(names)
-        raise RequestWithheld("DescribeConfigs not sent")
+        raise RequestWithheldError("DescribeConfigs not sent")
 
     monkeypatch.setattr(module, "fetch_topic_settings", withhold)
     poller = SettingsPoller(state()[0])
-    poller.on_names([f"t{i}" for i in range(AT_ONCE * BATCH)], [], [])
-    with pytest.raises(RequestWithheld):
+    poller.on_names([f"t{i}" for i in range(MAX_IN_FLIGHT * BATCH)], [], [])
+    with pytest.raises(RequestWithheldError):
         await poller.poll()
-    assert (len(attempts), poller.left) == (1, AT_ONCE * BATCH)
+    assert (len(attempts), poller.left) == (1, MAX_IN_FLIGHT * BATCH)
 
 
 async def test_a_command_asks_only_for_what_says_how_bad_a_problem_is(broker: Broker) -> None:

@@ -10,13 +10,13 @@ from ktui.adapters.cluster.model import THROTTLE
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError, RequestError
 from ktui.adapters.polling import throttles
 from ktui.adapters.polling.log_coverage import LogState
-from ktui.adapters.polling.mode_and_log_dirs import MovesPoller
+from ktui.adapters.polling.mode_and_log_dirs import ReassignmentsPoller
 from ktui.adapters.polling.poller import PollState
-from ktui.adapters.polling.throttles import LEFT, RATES, ThrottlesPoller
+from ktui.adapters.polling.throttles import LEFTOVER_THROTTLE_MESSAGE, THROTTLE_CONFIGS, ThrottlesPoller
 from tests.adapters.polling.poll_states import Told, state
 from tests.tui.builders import kraft, topic
 
-LEADER_RATE, FOLLOWER_RATE = RATES
+LEADER_RATE, FOLLOWER_RATE = THROTTLE_CONFIGS
 Cluster = tuple[dict[int, str | None], dict[str, str], PollState, Told, ThrottlesPoller]
 
 
@@ -39,7 +39,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
     async def of_topics(
         _: object, names: Sequence[str], keys: Sequence[str]
     ) -> dict[str, dict[str, ConfigValue] | RequestError]:
-        assert list(keys) == [RATES[FOLLOWER_RATE]]
+        assert list(keys) == [THROTTLE_CONFIGS[FOLLOWER_RATE]]
         return {
             name: {key: ConfigValue(key, lists[name], ConfigSource.TOPIC, False, False) for key in keys}
             for name in names
@@ -49,7 +49,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
     monkeypatch.setattr(throttles, "describe_topic_configs", of_topics)
     room, told = state()
     room.is_moving = False
-    moving = MovesPoller(room)
+    moving = ReassignmentsPoller(room)
     moving.first_round.set()
     return rates, lists, room, told, ThrottlesPoller(room, [moving], lambda: lists)
 
@@ -61,10 +61,13 @@ async def test_a_throttle_is_told_where_nothing_is_moved_until_it_is_taken_off(c
     assert told.reasons(THROTTLE) == [], "it belongs to a move, as far as is known"
     room.is_moving = False
     await question.poll()
-    assert (told.reasons(THROTTLE), room.fault_locations(THROTTLE)) == ([LEFT], ["broker 2"])
+    assert (told.reasons(THROTTLE), room.fault_locations(THROTTLE)) == (
+        [LEFTOVER_THROTTLE_MESSAGE],
+        ["broker 2"],
+    )
     rates[2] = None
     await question.poll()
-    assert told.reasons(THROTTLE) == [LEFT, None]
+    assert told.reasons(THROTTLE) == [LEFTOVER_THROTTLE_MESSAGE, None]
 
 
 def test_what_is_moved_is_known_where_the_metadata_log_is_followed() -> None:
@@ -73,7 +76,7 @@ def test_what_is_moved_is_known_where_the_metadata_log_is_followed() -> None:
     room.log.set_state(LogState.LIVE)
     still = topic("orders")
     for topics, is_moving in ((still, False), (replace(still, moving=(0,)), True)):
-        MovesPoller(room, lambda of=topics: kraft([of])).on_covered()
+        ReassignmentsPoller(room, lambda of=topics: kraft([of])).on_covered()
         assert room.is_moving is is_moving
 
 
@@ -81,11 +84,11 @@ async def test_reassignments_that_cannot_be_listed_may_be_running(monkeypatch: p
     async def no_answer(_: object) -> None:
         raise NoResponseError("busy")
 
-    monkeypatch.setattr(MovesPoller, "_link_to_controller", no_answer)
+    monkeypatch.setattr(ReassignmentsPoller, "_link_to_controller", no_answer)
     room, _ = state()
     room.is_moving = False
     with pytest.raises(NoResponseError):
-        await MovesPoller(room).poll()
+        await ReassignmentsPoller(room).poll()
     assert room.is_moving
 
 
@@ -94,7 +97,10 @@ async def test_a_broker_that_is_busy_is_soon_asked_again(cluster: Cluster) -> No
     await question.poll()
     usual_s, rates[2] = question.period_s(), ""
     await question.poll()
-    assert (told.reasons(THROTTLE), room.fault_locations(THROTTLE)) == ([LEFT], ["broker 2"])
+    assert (told.reasons(THROTTLE), room.fault_locations(THROTTLE)) == (
+        [LEFTOVER_THROTTLE_MESSAGE],
+        ["broker 2"],
+    )
     soon_s = question.period_s()
     assert soon_s < usual_s
     for _ in range(9):

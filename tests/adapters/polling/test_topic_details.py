@@ -8,9 +8,9 @@ import pytest
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui.adapters.client.requests.topic_partitions import ElrPartition, TopicPartitions
-from ktui.adapters.cluster.partitions import Partition, table_of
+from ktui.adapters.cluster.partitions import Partition, build_table
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupported
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
 from ktui.adapters.polling import topic_details
 from ktui.adapters.polling.topic_details import TopicDetails, fetch_topic_details
 from tests.adapters.client.fake_cluster import FakeCluster
@@ -20,7 +20,7 @@ TOPIC = Topic(
     "orders",
     None,
     False,
-    table_of(Partition(index, leader, 0, (1, 2), (1, 2), (), -1) for index, leader in enumerate(LEADERS)),
+    build_table(Partition(index, leader, 0, (1, 2), (1, 2), (), -1) for index, leader in enumerate(LEADERS)),
 )
 
 
@@ -85,7 +85,7 @@ async def test_what_a_cluster_does_not_know_is_no_fault_and_what_it_denies_is_on
     cluster: FakeCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def unknown(link: Any, name: str) -> TopicPartitions:
-        raise NotSupported("older than 3.8")
+        raise NotSupportedError("older than 3.8")
 
     async def denied(link: Any, name: str) -> Mapping[str, ConfigValue]:
         raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs DescribeConfigs on topic orders")

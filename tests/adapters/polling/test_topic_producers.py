@@ -10,10 +10,10 @@ import pytest
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link, VersionRange
-from ktui.adapters.cluster.partitions import Partition, table_of
+from ktui.adapters.cluster.partitions import Partition, build_table
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupported
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
 from ktui.adapters.polling.topic_producers import fetch_topic_producers
 from ktui.adapters.transactions.verdict import TransactionStatus
 from tests.adapters.client.connections.scripted_link import ScriptedLink, response
@@ -22,7 +22,7 @@ from tests.adapters.client.fake_cluster import KnownBrokers
 DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS = 61, 65, 66
 TOPIC = Topic(
     "orders", None, False,
-    table_of(Partition(index, leader, 0, (1, 2), (1, 2), (), -1) for index, leader in enumerate((1, 2, 1, -1))),
+    build_table(Partition(index, leader, 0, (1, 2), (1, 2), (), -1) for index, leader in enumerate((1, 2, 1, -1))),
 )  # fmt: skip
 
 
@@ -100,7 +100,9 @@ async def test_one_silent_leader_costs_only_its_partitions() -> None:
 
 async def test_where_nothing_is_told_it_says_why() -> None:
     old = ScriptedLink({1: VersionRange(0, 4)}, [])
-    with pytest.raises(NotSupported, match=r"^Listing a topic's producers requires Kafka 2\.8 or later\.$"):
+    with pytest.raises(
+        NotSupportedError, match=r"^Listing a topic's producers requires Kafka 2\.8 or later\.$"
+    ):
         await fetch_topic_producers(Pool({1: old, 2: old}), TOPIC, [1, 2], timeout_s=1)
     refused = Pool({1: leader({0: 29, 2: 29}), 2: leader({1: 29})})
     with pytest.raises(AuthorizationError, match="Read on topic orders"):

@@ -36,7 +36,7 @@ async def test_names_are_told_before_an_answer_was_read_where_that_is_wanted(nam
 
 
 async def test_others_have_their_turn_while_many_topics_are_noted(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("ktui.adapters.polling.topics.NOTED_AT_ONCE", 50)
+    monkeypatch.setattr("ktui.adapters.polling.topics.UPDATE_BATCH_SIZE", 50)
     turns, order = asyncio.Event(), list[str]()
 
     async def other() -> None:

@@ -13,7 +13,7 @@ from ktui.adapters.client.requests.metadata.request import RawMetadata
 from ktui.adapters.cluster.events import SourceName, SourceState, TopicsReplaced
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.live.broker_source import PollSource
-from ktui.adapters.live.reducer import Reducer
+from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.polling import topics as module
 from ktui.adapters.polling.log_coverage import LogState
 from tests.adapters.client.requests.metadata.answers import answer, topic
@@ -31,7 +31,7 @@ class Console:
         pool = cast(BrokerPool, NowherePool())
         pool.security = PLAINTEXT  # type: ignore[misc]
         self.polling = PollSource(ConnectionConfig(live_log=True), pool, pool)
-        self.reducer = Reducer()
+        self.reducer = TimelineReducer()
         self.polling.state.sink = self.reducer.apply
         self.polling.state.is_oriented.set()
         monkeypatch.setattr(module, "fetch_metadata", self.fetch)

@@ -18,7 +18,7 @@ from kio.static.primitive import i32, i32Timedelta
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.live.broker_source import PollSource
-from ktui.adapters.polling.poller import SAVED_S
+from ktui.adapters.polling.poller import BURST_WINDOW_S
 from tests.adapters.client.connections.stub import Asked, Stub, running
 from tests.adapters.client.requests.metadata.answers import answer, topic
 from tests.adapters.polling.poll_states import Told
@@ -89,6 +89,6 @@ async def test_the_limit_holds_for_what_the_broker_counts_and_the_vital_is_asked
         async with asyncio.timeout(60):
             await stub.is_enough.wait()
         seconds = time.monotonic() - began
-    assert len(stub.whole) * ASKED > LIMIT * SAVED_S
-    assert stub.bytes_moved <= LIMIT * (seconds + SAVED_S) + 2 * len(stub.whole)
+    assert len(stub.whole) * ASKED > LIMIT * BURST_WINDOW_S
+    assert stub.bytes_moved <= LIMIT * (seconds + BURST_WINDOW_S) + 2 * len(stub.whole)
     assert stub.keys().count(DESCRIBE_CLUSTER) > ASKED

@@ -6,7 +6,7 @@ import pytest
 
 from ktui.adapters.client.requests.api_versions import ApiVersions
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep
+from ktui.adapters.common.errors import ConnectError, ConnectStep
 from ktui.adapters.polling import mode_and_log_dirs
 from ktui.adapters.polling.mode_and_log_dirs import ModePoller
 from tests.adapters.polling.poll_states import NowhereLink, state
@@ -17,12 +17,12 @@ async def test_releases_that_are_remembered_are_not_heard_anew(monkeypatch: pyte
 
     async def told(_: object) -> ApiVersions:
         if not is_up:
-            raise ConnectFailed("h:1", ConnectStep.CONNECT, "refused")
+            raise ConnectError("h:1", ConnectStep.CONNECT, "refused")
         return ApiVersions({})
 
     monkeypatch.setattr(mode_and_log_dirs, "api_versions", told)
-    monkeypatch.setattr(mode_and_log_dirs, "release_of", lambda _: "4.4")
-    monkeypatch.setattr(mode_and_log_dirs, "mode_of", lambda _: Mode.KRAFT)
+    monkeypatch.setattr(mode_and_log_dirs, "infer_release", lambda _: "4.4")
+    monkeypatch.setattr(mode_and_log_dirs, "detect_mode", lambda _: Mode.KRAFT)
     room, _ = state()
     question = ModePoller(room)
     await question.poll()
@@ -38,22 +38,22 @@ async def test_only_who_was_silent_is_soon_asked_again(monkeypatch: pytest.Monke
     async def told(link: NowhereLink) -> ApiVersions:
         asked.append(link.node)
         if link.node in silent:
-            raise ConnectFailed("h:1", ConnectStep.CONNECT, "refused")
+            raise ConnectError("h:1", ConnectStep.CONNECT, "refused")
         return ApiVersions({})
 
     monkeypatch.setattr(mode_and_log_dirs, "api_versions", told)
-    monkeypatch.setattr(mode_and_log_dirs, "mode_of", lambda _: Mode.KRAFT)
+    monkeypatch.setattr(mode_and_log_dirs, "detect_mode", lambda _: Mode.KRAFT)
     room, events = state()
     question = ModePoller(room)
     await question.poll()
-    assert (asked, question.period_s()) == ([1, 2, 3], mode_and_log_dirs.SILENT_AGAIN_S)
+    assert (asked, question.period_s()) == ([1, 2, 3], mode_and_log_dirs.RETRY_INTERVAL_S)
     await question.poll()
-    assert (asked, question.period_s()) == ([1, 2, 3, 2], 2 * mode_and_log_dirs.SILENT_AGAIN_S), (
+    assert (asked, question.period_s()) == ([1, 2, 3, 2], 2 * mode_and_log_dirs.RETRY_INTERVAL_S), (
         "who stays silent can wait"
     )
     silent.clear()
     await question.poll()
-    assert (asked, question.period_s()) == ([1, 2, 3, 2, 2], mode_and_log_dirs.KIND_PERIOD_S)
+    assert (asked, question.period_s()) == ([1, 2, 3, 2, 2], mode_and_log_dirs.MODE_PERIOD_S)
     assert events.reasons("broker versions") == ["h:1: connect: refused", None]
 
 
@@ -68,7 +68,7 @@ async def test_a_broker_that_lets_us_wait_is_not_called_well_meanwhile(
         return ApiVersions({})
 
     monkeypatch.setattr(mode_and_log_dirs, "api_versions", told)
-    monkeypatch.setattr(mode_and_log_dirs, "mode_of", lambda _: Mode.KRAFT)
+    monkeypatch.setattr(mode_and_log_dirs, "detect_mode", lambda _: Mode.KRAFT)
     monkeypatch.setattr(mode_and_log_dirs, "LATE_S", 0.0)
     room, events = state()
     asking = asyncio.create_task(ModePoller(room).poll())

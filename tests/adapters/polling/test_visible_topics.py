@@ -9,7 +9,7 @@ from ktui.adapters.client.requests.metadata.request import RawMetadata
 from ktui.adapters.cluster.events import ClusterEvent, TopicsReplaced
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.live.reducer import Reducer
+from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.polling import topics as module
 from ktui.adapters.polling.topics import TopicsPoller, VisibleTopicsPoller
 from tests.adapters.client.requests.metadata.answers import T, answer, topic
@@ -24,7 +24,7 @@ class Asked:
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.state, self.told = state()
-        self.reducer = Reducer()
+        self.reducer = TimelineReducer()
         self.state.sink = self._take
         self.state.watched = frozenset({"orders"})
         self.whole = TopicsPoller(self.state, lambda new, gone, short: None)

@@ -8,38 +8,39 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.live.connect import make_cluster
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.limits import OwnLimits
-from ktui.adapters.problems.model import About, Kind, Problem, Severity
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 
 HOUR = 3_600.0
-LIMITS = OwnLimits((("nightly-*", 12 * HOUR),), ("one-copy:test-*",))
+LIMITS = ProblemLimits((("nightly-*", 12 * HOUR),), ("one-copy:test-*",))
 
 
 @pytest.mark.parametrize(
     ("kind", "group", "hours", "is_told"),
     [
-        (Kind.GROUP_BEHIND, "nightly-sums", 11, False),
-        (Kind.GROUP_BEHIND, "nightly-sums", 13, True),
-        (Kind.GROUP_STUCK, "nightly-sums", None, True),
-        (Kind.GROUP_LOSING_RECORDS, "nightly-sums", 1, True),
-        (Kind.GROUP_BEHIND, "billing", 1, True),
+        (ProblemKind.GROUP_BEHIND, "nightly-sums", 11, False),
+        (ProblemKind.GROUP_BEHIND, "nightly-sums", 13, True),
+        (ProblemKind.GROUP_STUCK, "nightly-sums", None, True),
+        (ProblemKind.GROUP_LOSING_RECORDS, "nightly-sums", 1, True),
+        (ProblemKind.GROUP_BEHIND, "billing", 1, True),
     ],
 )
 def test_a_group_may_be_late_for_as_long_as_was_said(
-    kind: Kind, group: str, hours: float | None, is_told: bool
+    kind: ProblemKind, group: str, hours: float | None, is_told: bool
 ) -> None:
     since = None if hours is None else NOW - hours * HOUR
-    late = Problem(kind, About(group=group), Severity.AMBER, since)
+    late = Problem(kind, ProblemSubject(group=group), Severity.AMBER, since)
     assert LIMITS.filter_problems([late], NOW) == ([late] if is_told else [])
 
 
 def test_a_kind_alone_stands_for_all_of_it() -> None:
     alone, late = (
-        Problem(kind, About(topic="audit"), Severity.NOTE) for kind in (Kind.ONE_COPY, Kind.UNDER_REPLICATED)
+        Problem(kind, ProblemSubject(topic="audit"), Severity.NOTE)
+        for kind in (ProblemKind.ONE_COPY, ProblemKind.UNDER_REPLICATED)
     )
-    assert OwnLimits(ignore=("one-copy",)).filter_problems([alone, late], NOW) == [late]
+    assert ProblemLimits(ignore=("one-copy",)).filter_problems([alone, late], NOW) == [late]
 
 
 @pytest.mark.parametrize(("kind", "in_sync"), [("one-copy", (1,)), ("under-replicated", (1, 2))])
@@ -47,14 +48,14 @@ def test_what_is_ignored_is_not_counted_among_many_either(kind: str, in_sync: tu
     replicas = (1, 2, 3) if len(in_sync) > 1 else in_sync
     names = [f"{prefix}-{number:03}" for prefix in ("audit", "test") for number in range(60)]
     seen = kraft([topic(name, [partition(0, replicas, isr=in_sync)]) for name in names])
-    watch = ProblemWatch()
+    watch = ProblemDetector()
     assert len(watch.check(seen, now=NOW).problems) == 51
-    watch = ProblemWatch()
-    watch.limits = OwnLimits(ignore=(f"{kind}:test-*",))
+    watch = ProblemDetector()
+    watch.limits = ProblemLimits(ignore=(f"{kind}:test-*",))
     *_, last = (problem for problem in watch.check(seen, now=NOW).problems if problem.about.place == "*")
     assert (last.effect.count or last.effect.partitions) == 10
-    watch = ProblemWatch()
-    watch.limits = OwnLimits(ignore=(f"{kind}:*-0[1-5]?",))
+    watch = ProblemDetector()
+    watch.limits = ProblemLimits(ignore=(f"{kind}:*-0[1-5]?",))
     assert len(watch.check(seen, now=NOW).problems) == 20
 
 
@@ -71,7 +72,9 @@ def test_a_broker_that_is_ignored_does_not_hide_partitions_that_refuse_writes() 
         topic("orders", [partition(0, (1, 2, 3), isr=(1,))]),
     ]
     seen = kraft(topics, brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
-    assert [one.key for one in ProblemWatch().check(seen, now=NOW).counted_problems] == ["broker-missing:3"]
-    watch = ProblemWatch()
-    watch.limits = OwnLimits(ignore=("broker-missing:3",))
+    assert [one.key for one in ProblemDetector().check(seen, now=NOW).counted_problems] == [
+        "broker-missing:3"
+    ]
+    watch = ProblemDetector()
+    watch.limits = ProblemLimits(ignore=("broker-missing:3",))
     assert [one.key for one in watch.check(seen, now=NOW).counted_problems] == ["under-min-isr:orders"]

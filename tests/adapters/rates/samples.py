@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.cluster.partitions import table_of
+from ktui.adapters.cluster.partitions import build_table
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.rates.store import RateStore, Tick
-from ktui.adapters.rates.track import Track
-from ktui.adapters.rates.view import RatesView
+from ktui.adapters.rates.track import TopicRateTracker
+from ktui.adapters.rates.view import RatesSnapshot
 from tests.adapters.cluster.clusters import partition
 
 EPOCH: Final = 1_700_000_000.0
@@ -19,7 +19,7 @@ FIRST_ID: Final = b"1" * 16
 
 def topic(name: str = "t", leaders: Sequence[int] = (1,), *, id_: bytes | None = FIRST_ID) -> Topic:
     rows = [partition(i, leader, replicas=(1, 2, 3), isr=(1, 2, 3)) for i, leader in enumerate(leaders)]
-    return Topic(name, id_, False, table_of(rows))
+    return Topic(name, id_, False, build_table(rows))
 
 
 class Cluster:
@@ -27,11 +27,11 @@ class Cluster:
 
     def __init__(self, *topics: Topic, memory_bytes: int = 32_000_000, patience_s: float = 0.0) -> None:
         self.store = RateStore(memory_bytes=memory_bytes)
-        self.tracks = {topic.name: Track(topic) for topic in topics}
+        self.tracks = {topic.name: TopicRateTracker(topic) for topic in topics}
         self.number = 0
         self.brokers: dict[int, bool | None] = {1: True, 2: True, 3: True}
         self.patience_s = patience_s
-        self.view: RatesView = self._view()
+        self.view: RatesSnapshot = self._view()
 
     @property
     def clock(self) -> float:
@@ -43,7 +43,7 @@ class Cluster:
         *,
         failed: Mapping[str, Sequence[int]] | None = None,
         late_s: float = 0.1,
-    ) -> RatesView:
+    ) -> RatesSnapshot:
         """A second later: these end offsets (None: no sample) come `late_s` before its end; others fail."""
         self.number += 1
         for name, values in offsets.items():
@@ -65,11 +65,11 @@ class Cluster:
         self.view = self._view()
         return self.view
 
-    def ticks(self, name: str, *offsets: int | None) -> RatesView:
+    def ticks(self, name: str, *offsets: int | None) -> RatesSnapshot:
         """One partition, one sample a second."""
         for offset in offsets:
             self.tick({name: [offset]})
         return self.view
 
-    def _view(self) -> RatesView:
+    def _view(self) -> RatesSnapshot:
         return self.store.snapshot(EPOCH + self.number, self.clock, own=None, active_period_s=1.0)

@@ -1,16 +1,16 @@
 from __future__ import annotations
 
-from ktui.adapters.rates.activity import Activity, ActivityChange, ActivityChanges
+from ktui.adapters.rates.activity import ActivityChange, ActivityTracker, TopicActivity
 
 
 class Script:
     """One topic, one number a second."""
 
-    def __init__(self, name: str = "t", changes: ActivityChanges | None = None) -> None:
-        self.changes = changes or ActivityChanges()
-        self._name, self._motion, self._second = name, Activity(), 0
+    def __init__(self, name: str = "t", changes: ActivityTracker | None = None) -> None:
+        self.changes = changes or ActivityTracker()
+        self._name, self._motion, self._second = name, TopicActivity(), 0
 
-    def play(self, *numbers: float) -> ActivityChanges:
+    def play(self, *numbers: float) -> ActivityTracker:
         for number in numbers:
             self._second += 1
             self.changes.add_sample(self._name, self._motion, number, 1e9 + self._second, self._second)
@@ -54,7 +54,7 @@ def test_a_topic_that_moved_when_it_was_seen_first_has_not_begun() -> None:
 
 
 def test_the_newest_come_first_and_a_hundred_are_kept() -> None:
-    changes = ActivityChanges()
+    changes = ActivityTracker()
     for number in range(130):
         Script(f"t{number}", changes).play(*[0] * 11, 5)
     assert len(changes.began()) == 100

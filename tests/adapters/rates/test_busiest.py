@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ktui.adapters.rates.busiest import RECENT_S, busiest_topics
-from ktui.tui.lists.slices import at_once
+from ktui.tui.lists.slices import run_steps_sync
 from tests.adapters.rates.samples import Cluster, topic
 
 
@@ -14,9 +14,9 @@ def test_a_topic_that_becomes_busy_is_first_within_ten_seconds_and_stays_while_i
         calm += 50
         busy += 1 if second < 60 else 0 if second % 3 == 0 else 500
         cluster.tick({"calm": [calm], "busy": [busy]})
-        first = [each.name for each in at_once(busiest_topics(cluster.view, 1))]
+        first = [each.name for each in run_steps_sync(busiest_topics(cluster.view, 1))]
         assert first == (["calm"] if second < 60 else ["busy"]) or second in (0, *range(60, 70))
-    (most,) = at_once(busiest_topics(cluster.view, 1))
+    (most,) = run_steps_sync(busiest_topics(cluster.view, 1))
     assert round(most.per_s) == 333
     assert most.before is not None
     assert most.before < most.per_s / 2
@@ -26,15 +26,15 @@ def test_the_order_is_that_of_the_numbers_and_idle_topics_are_left_out() -> None
     cluster = Cluster(*(topic(f"t{number}") for number in range(9)))
     for second in range(RECENT_S + 5):
         cluster.tick({f"t{number}": [number * second * (1 + second % 2)] for number in range(9)})
-    found = at_once(busiest_topics(cluster.view, 20))
+    found = run_steps_sync(busiest_topics(cluster.view, 20))
     assert len(found) == 8
     assert [each.per_s for each in found] == sorted((each.per_s for each in found), reverse=True)
-    assert at_once(busiest_topics(Cluster(topic()).view, 5)) == ()
+    assert run_steps_sync(busiest_topics(Cluster(topic()).view, 5)) == ()
 
 
 def test_a_topic_of_which_nothing_is_known_any_more_is_not_called_busy() -> None:
     cluster = Cluster(topic("gone"), topic("here"))
     for second in range(1, 30):
         cluster.tick({"gone": [second * 500 if second < 15 else None], "here": [second * 5]})
-        names = [each.name for each in at_once(busiest_topics(cluster.view, 5))]
+        names = [each.name for each in run_steps_sync(busiest_topics(cluster.view, 5))]
         assert second < 3 or names == (["gone", "here"] if second < 25 else ["here"]) or second in (24, 25)

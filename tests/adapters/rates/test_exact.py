@@ -4,9 +4,9 @@ import time
 
 import pytest
 
-from ktui.adapters.rates.exact import FRESH_S, Counters, ExactRates
-from ktui.adapters.rates.keys import CLUSTER, Method
-from ktui.adapters.rates.meter import Meter
+from ktui.adapters.rates.exact import MAX_AGE_S, BrokerCounters, ExactRates
+from ktui.adapters.rates.keys import CLUSTER, RateMethod
+from ktui.adapters.rates.meter import TrafficMeter
 from tests.adapters.rates.samples import Cluster, topic
 
 
@@ -21,7 +21,7 @@ def moving() -> Cluster:
 def take(cluster: Cluster, *brokers: int) -> None:
     for broker in brokers:
         for at in (0, 2):
-            counters = Counters(1000.0 * at, 10.0 * at, {"t": 300.0 * at}, {"t": 5.0 * at}, 0.5)
+            counters = BrokerCounters(1000.0 * at, 10.0 * at, {"t": 300.0 * at}, {"t": 5.0 * at}, 0.5)
             cluster.store.exact.update(broker, counters, cluster.clock - 2 + at)
 
 
@@ -29,9 +29,9 @@ def test_counters_are_used_instead_of_estimates_and_say_so() -> None:
     cluster = moving()
     take(cluster, 1, 2)
     view = cluster.tick({"t": [60, 60]})
-    assert view.bytes_per_s("t") == (600, Method.METRICS)
-    assert view.bytes_per_s(1) == (1000, Method.METRICS)
-    assert view.bytes_per_s(CLUSTER) == (2000, Method.METRICS)
+    assert view.bytes_per_s("t") == (600, RateMethod.METRICS)
+    assert view.bytes_per_s(1) == (1000, RateMethod.METRICS)
+    assert view.bytes_per_s(CLUSTER) == (2000, RateMethod.METRICS)
     assert view.bytes_out_per_s(2) == 10
     assert view.bytes_out_per_s(CLUSTER) == 20
     assert view.bytes_out_per_s("t") == 10
@@ -41,21 +41,21 @@ def test_counters_are_used_instead_of_estimates_and_say_so() -> None:
 def test_how_idle_a_broker_is_now_comes_from_its_counter() -> None:
     rates = ExactRates()
     weeks_ns = 2e15
-    rates.update(1, Counters(handler_idle=0.97, handler_idle_ns=weeks_ns), 100.0)
-    rates.update(1, Counters(handler_idle=0.97, handler_idle_ns=weeks_ns + 0.25e9), 105.0)
+    rates.update(1, BrokerCounters(handler_idle=0.97, handler_idle_ns=weeks_ns), 100.0)
+    rates.update(1, BrokerCounters(handler_idle=0.97, handler_idle_ns=weeks_ns + 0.25e9), 105.0)
     assert rates.snapshot(105.0)[1].handler_idle == 0.05
-    rates.update(1, Counters(handler_idle=0.4, handler_idle_ns=1e9), 110.0)
+    rates.update(1, BrokerCounters(handler_idle=0.4, handler_idle_ns=1e9), 110.0)
     assert rates.snapshot(110.0)[1].handler_idle == 0.4, "begun anew with its broker"
 
 
 def test_what_came_while_the_machine_slept_is_no_rate(monkeypatch: pytest.MonkeyPatch) -> None:
     rates = ExactRates()
-    rates.update(1, Counters(1000.0), 100.0)
+    rates.update(1, BrokerCounters(1000.0), 100.0)
     began = time.time()
     monkeypatch.setattr(time, "time", lambda: began + 8 * 3600)
-    rates.update(1, Counters(9e9), 105.0)
+    rates.update(1, BrokerCounters(9e9), 105.0)
     assert rates.snapshot(105.0) == {}
-    rates.update(1, Counters(9e9 + 500), 110.0)
+    rates.update(1, BrokerCounters(9e9 + 500), 110.0)
     assert rates.snapshot(110.0)[1].bytes_in == 100
 
 
@@ -63,7 +63,7 @@ def test_counters_of_some_brokers_tell_of_those_only() -> None:
     cluster = moving()
     take(cluster, 1)
     view = cluster.tick({"t": [60, 60]})
-    assert view.bytes_per_s(1) == (1000, Method.METRICS)
+    assert view.bytes_per_s(1) == (1000, RateMethod.METRICS)
     assert view.bytes_per_s("t") is view.bytes_per_s(CLUSTER) is view.bytes_per_s(2) is None
     assert view.bytes_out_per_s(CLUSTER) is view.handler_idle(2) is None
 
@@ -71,15 +71,15 @@ def test_counters_of_some_brokers_tell_of_those_only() -> None:
 def test_counters_that_begin_anew_or_grow_old_are_not_used() -> None:
     cluster = moving()
     take(cluster, 1)
-    cluster.store.exact.update(1, Counters(3.0, 1.0, {"t": 1.0}, {}, 0.5), cluster.clock + 1)
+    cluster.store.exact.update(1, BrokerCounters(3.0, 1.0, {"t": 1.0}, {}, 0.5), cluster.clock + 1)
     view = cluster.tick({"t": [60, 60]})
     assert view.bytes_per_s(1) is None
     take(cluster, 1)
-    assert cluster.store.exact.snapshot(cluster.clock + FRESH_S + 1) == {}
+    assert cluster.store.exact.snapshot(cluster.clock + MAX_AGE_S + 1) == {}
 
 
 def test_own_traffic_is_a_mean_of_five_seconds() -> None:
-    meter = Meter()
+    meter = TrafficMeter()
     assert meter.update(0, 0, 100.0) is None
     for second in range(1, 20):
         own = meter.update(7 * second, 700 * second, 100.0 + second)

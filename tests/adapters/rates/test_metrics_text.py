@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from ktui.adapters.rates.exact import Counters
+from ktui.adapters.rates.exact import BrokerCounters
 from ktui.adapters.rates.metrics_text import jolokia_request, parse_jolokia, parse_prometheus
 
 STRIMZI = """\
@@ -30,10 +30,10 @@ kafka_server_KafkaRequestHandlerPool_OneMinuteRate{name="RequestHandlerAvgIdlePe
 
 
 def test_names_of_two_common_sets_of_rules() -> None:
-    assert parse_prometheus(STRIMZI.splitlines()) == Counters(
+    assert parse_prometheus(STRIMZI.splitlines()) == BrokerCounters(
         1500.0, 30.0, {"orders": 1000.0, 'pay.\\"ments': 500.0}, {}, 0.97
     )
-    assert parse_prometheus(PLAIN.splitlines()) == Counters(
+    assert parse_prometheus(PLAIN.splitlines()) == BrokerCounters(
         1007.0, 30.0, {"orders": 1000.0, "audit": 7.0}, {}, 1.0, 9e12
     )
 
@@ -73,7 +73,7 @@ def test_other_text_tells_nothing() -> None:
         "x{ 1",
         "bytesin_total",
     ):
-        assert parse_prometheus(text.splitlines()) == Counters()
+        assert parse_prometheus(text.splitlines()) == BrokerCounters()
 
 
 def test_jolokia() -> None:
@@ -84,11 +84,11 @@ def test_jolokia() -> None:
     answers = [
         {"request": one, "value": value, "status": 200} for one, value in zip(asked, values, strict=True)
     ]
-    assert parse_jolokia(json.dumps(answers)) == Counters(
+    assert parse_jolokia(json.dumps(answers)) == BrokerCounters(
         1500.0, 30.0, {"orders": 1000.0}, {"a.b": 5.0}, 0.93
     )
     missing = [{"request": one, "error": "InstanceNotFoundException", "status": 404} for one in asked]
-    assert parse_jolokia(json.dumps(missing)) == Counters()
+    assert parse_jolokia(json.dumps(missing)) == BrokerCounters()
 
 
 @pytest.mark.parametrize("text", ["", "{}", "[1]", "nonsense", '{"status": 403}'])

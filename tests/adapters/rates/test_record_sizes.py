@@ -7,7 +7,7 @@ from collections.abc import Mapping
 import pytest
 
 from ktui.adapters.rates.record_sizes import RecordSizes
-from ktui.adapters.rates.track import Track
+from ktui.adapters.rates.track import TopicRateTracker
 from tests.adapters.rates.samples import topic
 
 
@@ -16,7 +16,7 @@ class Script:
 
     def __init__(self, partitions: int = 1) -> None:
         self.sizes = RecordSizes()
-        self.track = Track(topic("t", (1,) * partitions))
+        self.track = TopicRateTracker(topic("t", (1,) * partitions))
         self._at = 0.0
 
     def sample(self, *places: tuple[int, int]) -> float | None:

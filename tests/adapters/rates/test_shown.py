@@ -2,11 +2,11 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.rates.shown import Shown
+from ktui.adapters.rates.shown import SmoothedRate
 
 
-def shown(*rates: float) -> Shown:
-    made = Shown()
+def shown(*rates: float) -> SmoothedRate:
+    made = SmoothedRate()
     for rate in rates:
         made.add(rate, 1.0)
     return made
@@ -43,7 +43,7 @@ def test_the_rest_of_a_second_before_the_end_does_not_linger(last: float) -> Non
 
 
 def test_samples_count_by_their_length() -> None:
-    made = Shown()
+    made = SmoothedRate()
     made.add(100, 4.0)
     assert made.add(60, 1.0) == 92
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.rates.keys import CLUSTER, BytesRate, Method
+from ktui.adapters.rates.keys import CLUSTER, BytesRate, RateMethod
 from tests.adapters.rates.samples import CLOCK, EPOCH, Cluster, topic
 
 
@@ -239,8 +239,8 @@ def test_bytes_are_messages_times_the_mean_record_and_say_so() -> None:
                 pass
     view = cluster.tick({"t": [40, 40], "idle": [0]})
     assert view.record_bytes("t") == pytest.approx(70)
-    assert view.bytes_per_s("t") == (pytest.approx(1400), Method.LOG_GROWTH)
-    assert view.bytes_per_s(1) == (pytest.approx(700), Method.LOG_GROWTH)
-    assert view.bytes_per_s(CLUSTER) == (pytest.approx(1400), Method.LOG_GROWTH)
-    assert view.bytes_per_s("idle") == BytesRate(0.0, Method.LOG_GROWTH)
+    assert view.bytes_per_s("t") == (pytest.approx(1400), RateMethod.LOG_GROWTH)
+    assert view.bytes_per_s(1) == (pytest.approx(700), RateMethod.LOG_GROWTH)
+    assert view.bytes_per_s(CLUSTER) == (pytest.approx(1400), RateMethod.LOG_GROWTH)
+    assert view.bytes_per_s("idle") == BytesRate(0.0, RateMethod.LOG_GROWTH)
     assert view.bytes_per_s("nobody") is None

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from math import inf, isnan
 
-from ktui.adapters.rates.track import NEVER, Track
+from ktui.adapters.rates.track import NEVER, TopicRateTracker
 from tests.adapters.rates.samples import topic
 
 OTHER_ID = b"2" * 16
 
 
-def track(*leaders: int) -> Track:
-    return Track(topic(leaders=leaders or (1,)))
+def track(*leaders: int) -> TopicRateTracker:
+    return TopicRateTracker(topic(leaders=leaders or (1,)))
 
 
 def test_a_rate_needs_two_samples_and_the_time_between_them() -> None:

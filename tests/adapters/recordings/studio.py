@@ -6,11 +6,11 @@ from pathlib import Path
 from typing import Any
 
 from ktui.adapters.cluster.events import ClusterEvent
-from ktui.adapters.live.reducer import Reducer
-from ktui.adapters.rates.view import RatesView
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.rates.view import RatesSnapshot
 from ktui.adapters.recordings.documents import SourceHealth
 from ktui.adapters.recordings.recorder import Recorder
-from ktui.adapters.recordings.writer import RecordingFile, Store
+from ktui.adapters.recordings.writer import RecordingFile, RecordingStore
 from tests.adapters.cluster.histories import BEGAN, history, picture
 from tests.adapters.rates.samples import Cluster, topic
 
@@ -27,13 +27,13 @@ class Studio:
         seed: int = 1,
         limit_bytes: int = PLENTY,
         name: str = "made-up",
-        store: Store | None = None,
+        store: RecordingStore | None = None,
         now: float = BEGAN,
     ) -> None:
         self.now = now
         self.set_back_s = 0.0
         """How much less than that the clock of the machine says."""
-        self.reducer = Reducer()
+        self.reducer = TimelineReducer()
         self.rates = Cluster(topic("topic-1", (1, 2)), topic("topic-2", (3,)))
         self.file: Any = store or RecordingFile(path, limit_bytes=limit_bytes)
         self.recorder = Recorder(
@@ -43,7 +43,7 @@ class Studio:
         self.batches = list(history(seed, batches=2_000))
         self.lived: list[tuple[float, dict[str, Any]]] = []
         """The picture after each second."""
-        self.views: list[RatesView] = []
+        self.views: list[RatesSnapshot] = []
 
     def second(self) -> None:
         """Two batches, new rates, and the beat."""

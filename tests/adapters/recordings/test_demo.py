@@ -11,9 +11,9 @@ import pytest
 from ktui.adapters import recordings
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.rates.keys import CLUSTER
-from ktui.adapters.recordings.player import Player, troubles
+from ktui.adapters.recordings.player import Player, problem_keys
 from ktui.adapters.recordings.recording import Recording
-from ktui.adapters.timeline.kinds import Kind
+from ktui.adapters.timeline.kinds import EventKind
 from tests.adapters.recordings.described import described
 
 DEMO = Path(recordings.__file__).with_name("demo.ktui")
@@ -32,28 +32,28 @@ def test_it_is_small_and_whole(player: Player) -> None:
 
 
 def test_it_begins_and_ends_well_and_goes_wrong_between(player: Player) -> None:
-    assert troubles(player.snapshot) == frozenset()
+    assert problem_keys(player.snapshot) == frozenset()
     seen: set[str] = set()
     controllers: set[int] = set()
     while not player.is_at_end:
         player.play_until(player.at + 0.25)
-        seen |= troubles(player.snapshot)
+        seen |= problem_keys(player.snapshot)
         if player.snapshot.controller is not None:
             controllers.add(player.snapshot.controller.id)
     assert {"broker 2 missing", "broker 3 missing", "under_replicated", "under_min_isr", "offline"} <= seen
     assert len(controllers) > 1
-    assert troubles(player.snapshot) == frozenset()
+    assert problem_keys(player.snapshot) == frozenset()
     assert player.snapshot.faults == ()
 
 
 def test_its_timeline_tells_the_story(player: Player) -> None:
     player.seek(player.tape.ends_at)
-    kinds: Counter[Kind] = Counter()
+    kinds: Counter[EventKind] = Counter()
     for story in player.timeline():
         kinds.update(story.counts)
     for kind in (
-        Kind.TOPIC_CREATED, Kind.BROKER_FENCED, Kind.CONTROLLER_MOVED, Kind.LEADER_MOVED, Kind.LEADER_LOST,
-        Kind.ISR_SHRANK, Kind.ISR_EXPANDED, Kind.BROKER_UNFENCED,
+        EventKind.TOPIC_CREATED, EventKind.BROKER_FENCED, EventKind.CONTROLLER_MOVED, EventKind.LEADER_MOVED, EventKind.LEADER_LOST,
+        EventKind.ISR_SHRANK, EventKind.ISR_EXPANDED, EventKind.BROKER_UNFENCED,
     ):  # fmt: skip
         assert kinds[kind] > 0, kind
     healed = [s for s in player.timeline() if s.broker in (2, 3) and s.healed_at is not None]

@@ -10,11 +10,11 @@ import pytest
 from ktui.adapters.cluster.events import SENSITIVE, ClusterEvent, ConfigsChanged, TopicsReplaced, TopicState
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.errors import ProtocolError
-from ktui.adapters.recordings.event_codec import read_event, write_event
-from ktui.adapters.recordings.payload import Blobs, join, split
-from ktui.adapters.recordings.plain import codec, to_plain
+from ktui.adapters.recordings.event_codec import decode_event, encode_event
+from ktui.adapters.recordings.payload import Blobs, pack_payload, unpack_payload
+from ktui.adapters.recordings.plain import codec_for, to_plain
 from ktui.adapters.recordings.stored_names import EVENT_CLASSES
-from ktui.adapters.recordings.tables import native, portable
+from ktui.adapters.recordings.tables import from_portable, to_portable
 from tests.adapters.cluster.clusters import partition, stamp, state, table
 from tests.adapters.recordings.samples import bare, filled
 
@@ -23,8 +23,8 @@ KIND_OF_EVENT = list(EVENT_CLASSES.values())
 
 def through_a_file(event: ClusterEvent) -> ClusterEvent | None:
     blobs: Blobs = []
-    document, found = split(join([write_event(event, blobs)], blobs))
-    return read_event(document[0], found)
+    document, found = unpack_payload(pack_payload([encode_event(event, blobs)], blobs))
+    return decode_event(document[0], found)
 
 
 @pytest.mark.parametrize("make", [filled, bare])
@@ -44,17 +44,19 @@ def test_a_type_without_an_encoding_is_refused() -> None:
         table: bytes
 
     with pytest.raises(TypeError, match="cannot be recorded"):
-        codec(Odd)
+        codec_for(Odd)
     with pytest.raises(TypeError, match="something else in another process"):
         to_plain(Sly(b""))
 
 
 def test_replica_sets_are_written_as_values() -> None:
     tables = [table(2, isr=(3, 1)), b"", table(1, isr=()), table(70, isr=(9, 8, 7))]
-    written = portable(tables)
+    written = to_portable(tables)
     assert sorted(written.sets) == sorted([[1, 2, 3], [3, 1], [9, 8, 7], []])
-    assert native(written) == tables
-    renamed = native(written._replace(sets=[[10 * broker for broker in members] for members in written.sets]))
+    assert from_portable(written) == tables
+    renamed = from_portable(
+        written._replace(sets=[[10 * broker for broker in members] for members in written.sets])
+    )
     assert next(partitions(renamed[0])).isr == (30, 10)
 
 
@@ -69,10 +71,10 @@ def test_topics_without_an_id_and_without_partitions() -> None:
 
 
 def test_what_a_later_program_added_is_left_out() -> None:
-    written = write_event(ConfigsChanged(stamp(), "topic", "t", {"a": "b"}), [])
-    assert read_event(["SomethingNew", {"x": 1}], []) is None
+    written = encode_event(ConfigsChanged(stamp(), "topic", "t", {"a": "b"}), [])
+    assert decode_event(["SomethingNew", {"x": 1}], []) is None
     written[1]["new_field"] = {"anything": 1}
-    assert read_event(written, []) == ConfigsChanged(stamp(), "topic", "t", {"a": "b"})
+    assert decode_event(written, []) == ConfigsChanged(stamp(), "topic", "t", {"a": "b"})
 
 
 def test_a_value_with_a_secret_name_is_not_written() -> None:
@@ -83,9 +85,9 @@ def test_a_value_with_a_secret_name_is_not_written() -> None:
         "X.Secret": "planted",
     }
     blobs: Blobs = []
-    payload = join(write_event(ConfigsChanged(stamp(), "broker", "1", told), blobs), blobs)
+    payload = pack_payload(encode_event(ConfigsChanged(stamp(), "broker", "1", told), blobs), blobs)
     assert b"planted" not in payload
-    event = read_event(*split(payload))
+    event = decode_event(*unpack_payload(payload))
     assert isinstance(event, ConfigsChanged)
     assert event.changes == {
         "sasl.jaas.config": SENSITIVE, "ssl.keystore.password": None, "retention.ms": "1", "X.Secret": SENSITIVE,
@@ -98,14 +100,14 @@ def test_damaged_events_are_one_kind_of_error() -> None:
     refused = 0
     for _ in range(2_000):
         blobs: Blobs = []
-        payload = bytearray(join([write_event(rng.choice(events), blobs)], blobs))
+        payload = bytearray(pack_payload([encode_event(rng.choice(events), blobs)], blobs))
         for _ in range(rng.randint(1, 4)):
             payload[rng.randrange(len(payload))] = rng.randrange(256)
         try:
-            document, found = split(
+            document, found = unpack_payload(
                 bytes(payload[: rng.randint(0, len(payload))] if rng.random() < 0.2 else payload)
             )
-            read_event(document[0] if isinstance(document, list) and document else document, found)
+            decode_event(document[0] if isinstance(document, list) and document else document, found)
         except ProtocolError:
             refused += 1
     assert 0 < refused < 2_000

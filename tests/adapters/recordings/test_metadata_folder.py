@@ -9,12 +9,12 @@ import pytest
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.errors import AdapterError, ConfigError
-from ktui.adapters.metadata_log.decoding.batches import batches
+from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
-from ktui.adapters.recordings.documents import Broken, Opening
-from ktui.adapters.recordings.metadata_folder import MetadataFolder
+from ktui.adapters.recordings.documents import ChapterState, DataLossStep
+from ktui.adapters.recordings.metadata_folder import MetadataLogTape
 from ktui.adapters.recordings.player import Player
-from ktui.adapters.timeline.kinds import Kind
+from ktui.adapters.timeline.kinds import EventKind
 from tests.adapters.metadata_log.plain_log import Record, batch_bytes, batch_of, leader_change
 from tests.adapters.metadata_log.test_image import broker, change, partition, topic
 
@@ -96,7 +96,7 @@ def isr(snapshot: ClusterSnapshot, name: str = "orders") -> tuple[int, ...]:
 @pytest.mark.parametrize("place", ["itself", "the folder around it"])
 def test_the_state_at_any_moment(folder: Folder, place: str) -> None:
     (folder.path.parent / "meta.properties").write_text("version=1\ncluster.id=abc\n")
-    player = Player(MetadataFolder(folder.path if place == "itself" else folder.path.parent))
+    player = Player(MetadataLogTape(folder.path if place == "itself" else folder.path.parent))
     assert (player.snapshot.cluster_id, player.snapshot.mode) == ("abc", Mode.KRAFT)
     assert len(player.snapshot.topics) == 0
     player.seek(BEGAN + 25)
@@ -113,7 +113,7 @@ def test_the_state_at_any_moment(folder: Folder, place: str) -> None:
 
 
 def test_it_is_shown_from_the_first_broker_on(folder: Folder) -> None:
-    player = Player(MetadataFolder(folder.path))
+    player = Player(MetadataLogTape(folder.path))
     assert not player.snapshot.brokers
     player.go_to_first_broker()
     assert (player.at, states(player.snapshot)[1]) == (BEGAN + 20, BrokerState.UP)
@@ -126,7 +126,7 @@ def test_without_any_broker_it_is_shown_from_its_beginning(tmp_path: Path) -> No
     empty = Folder(tmp_path)
     empty.elect(101)
     empty.append(topic())
-    player = Player(MetadataFolder(empty.path))
+    player = Player(MetadataLogTape(empty.path))
     player.go_to_first_broker()
     assert player.at == player.tape.begins_at == BEGAN + 10
     player.play_until(BEGAN + 20)
@@ -134,16 +134,16 @@ def test_without_any_broker_it_is_shown_from_its_beginning(tmp_path: Path) -> No
 
 
 def test_the_timeline_has_what_happened(folder: Folder) -> None:
-    player = Player(MetadataFolder(folder.path))
+    player = Player(MetadataLogTape(folder.path))
     player.seek(player.tape.ends_at)
-    causes = [s for s in player.timeline() if s.head is not None and s.head.kind is Kind.BROKER_FENCED]
+    causes = [s for s in player.timeline() if s.head is not None and s.head.kind is EventKind.BROKER_FENCED]
     (story,) = causes
-    assert (story.broker, story.started_at, story.counts[Kind.ISR_SHRANK]) == (2, BEGAN + 40, 1)
+    assert (story.broker, story.started_at, story.counts[EventKind.ISR_SHRANK]) == (2, BEGAN + 40, 1)
 
 
 def test_it_begins_with_the_oldest_checkpoint_where_the_log_does_not_begin(folder: Folder) -> None:
     (folder.path / f"{0:020}.log").unlink()
-    player = Player(MetadataFolder(folder.path))
+    player = Player(MetadataLogTape(folder.path))
     assert isr(player.snapshot) == (1, 3)
     assert states(player.snapshot)[2] is BrokerState.FENCED
     player.seek(player.tape.ends_at)
@@ -151,10 +151,10 @@ def test_it_begins_with_the_oldest_checkpoint_where_the_log_does_not_begin(folde
 
 
 def test_checkpoints_are_chapters_and_tell_the_same(folder: Folder) -> None:
-    tape = MetadataFolder(folder.path)
+    tape = MetadataLogTape(folder.path)
     assert tape.chapter_at(folder.at) == BEGAN + 40
     from_there = next(iter(tape.steps(BEGAN + 40)))
-    assert isinstance(from_there, Opening)
+    assert isinstance(from_there, ChapterState)
     whole, part = Player(tape), Player(tape)
     whole.seek(BEGAN + 45)
     part._start_at(BEGAN + 40)
@@ -165,7 +165,7 @@ def test_checkpoints_are_chapters_and_tell_the_same(folder: Folder) -> None:
 def test_a_checkpoint_alone_is_a_state(folder: Folder) -> None:
     for path in folder.path.glob("*.log"):
         path.unlink()
-    player = Player(MetadataFolder(folder.path))
+    player = Player(MetadataLogTape(folder.path))
     assert (isr(player.snapshot), player.is_at_end) == ((1, 3), True)
 
 
@@ -173,7 +173,7 @@ def test_a_last_batch_that_is_being_written_is_ordinary(folder: Folder) -> None:
     data = folder.segment.read_bytes()
     for left in (data[:-1], data + b"\0" * 5, data + bytes(1_000)):
         folder.segment.write_bytes(left)
-        player = Player(MetadataFolder(folder.path))
+        player = Player(MetadataLogTape(folder.path))
         player.seek(player.tape.ends_at)
         assert isr(player.snapshot) == (1, 3)
         assert player.tape.damage is not None
@@ -185,16 +185,16 @@ def test_after_damage_it_goes_on_with_the_next_checkpoint(folder: Folder) -> Non
     data = bytearray(first.read_bytes())
     data[len(data) // 2] ^= 0xFF
     first.write_bytes(data)
-    tape = MetadataFolder(folder.path)
-    assert [type(step) for step in tape.steps(0) if isinstance(step, Broken | Opening)] == [
-        Opening, Broken, Opening,
+    tape = MetadataLogTape(folder.path)
+    assert [type(step) for step in tape.steps(0) if isinstance(step, DataLossStep | ChapterState)] == [
+        ChapterState, DataLossStep, ChapterState,
     ]  # fmt: skip
     player = Player(tape)
     player.seek(tape.ends_at)
     assert len(player.snapshot.topics) == 2
     assert "checksum mismatch" in (tape.damage or "")
     assert tape.is_damaged
-    assert any(Kind.GAP in story.counts for story in player.timeline())
+    assert any(EventKind.GAP in story.counts for story in player.timeline())
 
 
 def test_a_missing_segment_is_told(folder: Folder) -> None:
@@ -203,7 +203,7 @@ def test_a_missing_segment_is_told(folder: Folder) -> None:
     folder.roll()
     folder.append(topic("third", b"q" * 16))
     (folder.path / f"{folder.base - 1:020}.log").unlink()
-    player = Player(MetadataFolder(folder.path))
+    player = Player(MetadataLogTape(folder.path))
     player.seek(player.tape.ends_at)
     assert len(player.snapshot.topics) == 2
     assert "are missing" in (player.tape.damage or "")
@@ -211,11 +211,11 @@ def test_a_missing_segment_is_told(folder: Folder) -> None:
 
 def test_a_checkpoint_that_is_not_whole_is_passed_over(folder: Folder) -> None:
     folder.checkpoint(*BROKERS, end=False)
-    tape = MetadataFolder(folder.path)
+    tape = MetadataLogTape(folder.path)
     player = Player(tape)
     player.seek(tape.ends_at)
     assert len(player.snapshot.topics) == 2
-    assert [type(step) for step in tape.steps(folder.at)] == [Broken]
+    assert [type(step) for step in tape.steps(folder.at)] == [DataLossStep]
     with pytest.raises(AdapterError, match="checkpoint is truncated"):
         player._start_at(folder.at)
 
@@ -225,9 +225,9 @@ def test_a_folder_without_a_log_is_named_as_such(tmp_path: Path, names: list[str
     for name in names:
         (tmp_path / name).write_bytes(b"anything")
     with pytest.raises(ConfigError, match="contains no metadata log"):
-        MetadataFolder(tmp_path)
+        MetadataLogTape(tmp_path)
     with pytest.raises(ConfigError, match="No such file"):
-        MetadataFolder(tmp_path / "none")
+        MetadataLogTape(tmp_path / "none")
 
 
 def test_a_log_that_begins_nowhere_is_named_as_such(folder: Folder) -> None:
@@ -235,7 +235,7 @@ def test_a_log_that_begins_nowhere_is_named_as_such(folder: Folder) -> None:
     for path in folder.path.glob("*.checkpoint"):
         path.unlink()
     with pytest.raises(ConfigError, match="no checkpoint for the earlier records"):
-        MetadataFolder(folder.path)
+        MetadataLogTape(folder.path)
 
 
 def test_nothing_is_written(folder: Folder) -> None:
@@ -243,7 +243,7 @@ def test_nothing_is_written(folder: Folder) -> None:
         return sorted((p.name, p.stat().st_mtime_ns, p.read_bytes()) for p in folder.path.iterdir())
 
     before = seen()
-    player = Player(MetadataFolder(folder.path))
+    player = Player(MetadataLogTape(folder.path))
     player.seek(player.tape.ends_at)
     player.seek(player.tape.begins_at)
     assert seen() == before
@@ -259,7 +259,7 @@ def test_any_bytes_are_survived(folder: Folder) -> None:
             damaged[rng.randrange(len(damaged))] = rng.randrange(256)
         path.write_bytes(damaged[: rng.randint(0, len(damaged))] if rng.random() < 0.3 else damaged)
         try:
-            player = Player(MetadataFolder(folder.path))
+            player = Player(MetadataLogTape(folder.path))
             player.seek(player.tape.ends_at)
         except AdapterError:
             pass
@@ -270,9 +270,9 @@ def test_any_bytes_are_survived(folder: Folder) -> None:
 def test_it_is_the_state_of_the_image(folder: Folder) -> None:
     image, told = MetadataImage(), dict[str, Any]()
     for path in sorted(folder.path.glob("*.log")):
-        for batch in batches(path.read_bytes()):
+        for batch in iter_log_batches(path.read_bytes()):
             for event in image.apply_batch(batch, seen_at=0.0):
                 told.update({each.name: each.table for each in getattr(event, "topics", ())})
-    player = Player(MetadataFolder(folder.path))
+    player = Player(MetadataLogTape(folder.path))
     player.seek(player.tape.ends_at)
     assert {each.name: each.table for each in player.snapshot.topics} == told

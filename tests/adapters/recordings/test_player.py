@@ -14,10 +14,10 @@ from ktui.adapters.cluster.events import (
     Stamp,
 )
 from ktui.adapters.cluster.model import Quorum
-from ktui.adapters.recordings.documents import Opening, SourceHealth
-from ktui.adapters.recordings.player import Player, troubles
+from ktui.adapters.recordings.documents import ChapterState, SourceHealth
+from ktui.adapters.recordings.player import Player, problem_keys
 from ktui.adapters.recordings.recording import Recording
-from ktui.adapters.timeline.story import TimelineView
+from ktui.adapters.timeline.story import TimelineSnapshot
 from tests.adapters.cluster.clusters import broker, partition
 from tests.adapters.cluster.histories import BEGAN, picture
 from tests.adapters.recordings.studio import Studio
@@ -131,9 +131,9 @@ def test_steps_go_from_change_to_change(story: Story, path: Path) -> None:
     assert player.at == back
     assert player.step_back()
     assert player.at == left
-    assert "broker 2 missing" in troubles(player.snapshot)
+    assert "broker 2 missing" in problem_keys(player.snapshot)
     player.seek(left - 1)
-    assert "broker 2 missing" not in troubles(player.snapshot)
+    assert "broker 2 missing" not in problem_keys(player.snapshot)
 
 
 def test_a_step_back_shows_the_rates_of_then(story: Story, path: Path) -> None:
@@ -153,8 +153,8 @@ def test_a_step_back_shows_the_rates_of_then(story: Story, path: Path) -> None:
 def test_a_step_back_passes_over_hours_in_which_nothing_changed(
     story: Story, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ktui.adapters.recordings.player.WARM_S", 20.0)
-    monkeypatch.setattr("ktui.adapters.recordings.recorder.CHAPTER_MOST_S", 10.0)
+    monkeypatch.setattr("ktui.adapters.recordings.player.HISTORY_S", 20.0)
+    monkeypatch.setattr("ktui.adapters.recordings.recorder.MAX_CHAPTER_S", 10.0)
     story.brokers(1, 2, 3)
     story.wait(5)
     left = story.brokers(1, 3)
@@ -204,7 +204,7 @@ def test_time_in_which_nothing_was_recorded_is_passed_over(path: Path) -> None:
     assert player.gap_ends_at == second.lived[0][0]
     player.play_until(second.now)
     assert picture(player.snapshot) == second.lived[-1][1]
-    openings = [step for step in Recording(path).steps(0) if isinstance(step, Opening)]
+    openings = [step for step in Recording(path).steps(0) if isinstance(step, ChapterState)]
     assert len(openings) == 2
 
 
@@ -224,15 +224,15 @@ def test_where_nothing_was_recorded_the_picture_grows_old(path: Path) -> None:
 
 def test_a_gap_is_told(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     told: list[Gap] = []
-    from ktui.adapters.live.reducer import Reducer
+    from ktui.adapters.live.reducer import TimelineReducer
 
-    apply = Reducer.apply
+    apply = TimelineReducer.apply
 
-    def listening(self: Reducer, events: object) -> object:
+    def listening(self: TimelineReducer, events: object) -> object:
         told.extend(event for event in events if isinstance(event, Gap))  # type: ignore[attr-defined]
         return apply(self, events)  # type: ignore[arg-type]
 
-    monkeypatch.setattr(Reducer, "apply", listening)
+    monkeypatch.setattr(TimelineReducer, "apply", listening)
     test_time_in_which_nothing_was_recorded_is_passed_over(path)
     assert [gap.reason for gap in told] == [
         "nothing was recorded between 2023-11-14T22:13:30Z and 2023-11-14T23:36:51Z"
@@ -243,8 +243,8 @@ def test_a_moment_far_on_is_reached_without_all_that_is_between(
     story: Story, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     warm_s = 120.0
-    monkeypatch.setattr("ktui.adapters.recordings.player.WARM_S", warm_s)
-    monkeypatch.setattr("ktui.adapters.recordings.recorder.CHAPTER_MOST_S", 60.0)
+    monkeypatch.setattr("ktui.adapters.recordings.player.HISTORY_S", warm_s)
+    monkeypatch.setattr("ktui.adapters.recordings.recorder.MAX_CHAPTER_S", 60.0)
     story.brokers(1, 2, 3)
     story.wait(int(4 * warm_s))
     recording = Recording(path)
@@ -257,7 +257,7 @@ def test_a_moment_far_on_is_reached_without_all_that_is_between(
     assert all(recording.ends_at - 2 * warm_s < at < recording.ends_at - warm_s / 2 for at in begun)
 
 
-def entries(view: TimelineView) -> list[tuple[object, ...]]:
+def entries(view: TimelineSnapshot) -> list[tuple[object, ...]]:
     """Everything on a timeline, in any order."""
     of_stories = (story.entry(index) for story in view for index in range(story.size))
     return sorted((str(e.kind), e.at, e.broker, e.topic, str(e.before), str(e.after)) for e in of_stories)

@@ -7,13 +7,18 @@ from typing import Any
 import pytest
 
 from ktui.adapters.common.errors import ProtocolError
-from ktui.adapters.rates.exact import Counters
+from ktui.adapters.rates.exact import BrokerCounters
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.meter import OwnTraffic
-from ktui.adapters.rates.slots import RatesSnapshot
-from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
-from ktui.adapters.recordings.payload import Blobs, join, split
-from ktui.adapters.recordings.rates_codec import read_moment, read_rates, write_moment, write_rates
+from ktui.adapters.rates.slots import SeriesSnapshot
+from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.recordings.payload import Blobs, pack_payload, unpack_payload
+from ktui.adapters.recordings.rates_codec import (
+    apply_rates_delta,
+    decode_rates,
+    encode_rates,
+    encode_rates_delta,
+)
 from ktui.adapters.recordings.rates_state import RatesState
 from tests.adapters.rates.samples import CLOCK, Cluster, topic
 
@@ -23,7 +28,7 @@ class Recorded:
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
-        self.written: RatesView = EMPTY_VIEW
+        self.written: RatesSnapshot = EMPTY_RATES
         self.state = RatesState()
         self.bytes: list[int] = []
         store = cluster.store
@@ -31,14 +36,14 @@ class Recorded:
         for frames in self.frames:
             frames.drain_changes()
 
-    def take(self) -> RatesView:
+    def take(self) -> RatesSnapshot:
         blobs: Blobs = []
         view = self.cluster.view
         notes = [frames.drain_changes() for frames in self.frames]
-        payload = join(write_moment(view, self.written, *notes, blobs), blobs)
+        payload = pack_payload(encode_rates_delta(view, self.written, *notes, blobs), blobs)
         self.written = view
         self.bytes.append(len(payload))
-        read_moment(self.state, *split(payload))
+        apply_rates_delta(self.state, *unpack_payload(payload))
         return self.state.view()
 
 
@@ -46,12 +51,12 @@ def bits(values: array[float]) -> bytes:
     return values.tobytes()
 
 
-def of_picture(picture: RatesSnapshot[Any]) -> Any:
+def of_picture(picture: SeriesSnapshot[Any]) -> Any:
     tiers = [[(f.at, f.clock, bits(f.values)) for f in tier] for tier in picture.tiers]
     return dict(picture.slots), tiers, bits(picture.shown)
 
 
-def everything(view: RatesView) -> dict[str, Any]:
+def everything(view: RatesSnapshot) -> dict[str, Any]:
     return {
         "heads": (
             view.at,
@@ -94,7 +99,9 @@ def test_a_replay_has_the_rates_that_were_there(seed: int) -> None:
             store.backfill(cluster.tracks[rng.choice(names)], cluster.clock - 30, 0.0, cluster.clock)
         elif happens < 0.13:
             cluster.brokers = {1: True, 2: rng.choice([True, False, None])}
-            store.exact.update(1, Counters(bytes_in=cluster.clock, topic_bytes_in={"t0": 1.0}), cluster.clock)
+            store.exact.update(
+                1, BrokerCounters(bytes_in=cluster.clock, topic_bytes_in={"t0": 1.0}), cluster.clock
+            )
         for name in names:
             if rng.random() < 0.5:
                 offsets[name] = [offset + rng.randint(0, 9) for offset in offsets[name]]
@@ -112,8 +119,8 @@ def test_rates_are_the_same_after_beginning_in_the_middle() -> None:
         cluster.tick({"a": [second * 3, second], "b": [0]})
         recorded.take()
     blobs: Blobs = []
-    payload = join(write_rates(cluster.view, blobs), blobs)
-    other = read_rates(*split(payload))
+    payload = pack_payload(encode_rates(cluster.view, blobs), blobs)
+    other = decode_rates(*unpack_payload(payload))
     assert everything(other.view()) == everything(cluster.view)
     recorded.state = other
     for second in range(350, 450):
@@ -143,7 +150,7 @@ def test_own_traffic_and_clock() -> None:
     view = cluster.store.snapshot(5.0, CLOCK, own=OwnTraffic(1.5, 2.5), active_period_s=3.0)
     blobs: Blobs = []
     state = RatesState()
-    read_moment(state, write_moment(view, EMPTY_VIEW, [], [], blobs), blobs)
+    apply_rates_delta(state, encode_rates_delta(view, EMPTY_RATES, [], [], blobs), blobs)
     assert (state.view().own, state.view().active_period_s) == (OwnTraffic(1.5, 2.5), 3.0)
 
 
@@ -158,19 +165,19 @@ def test_damaged_rates_are_one_kind_of_error() -> None:
         blobs: Blobs = []
         is_whole = bool(number % 2)
         document = (
-            write_rates(cluster.view, blobs)
+            encode_rates(cluster.view, blobs)
             if is_whole
-            else write_moment(cluster.view, before, [], [], blobs)
+            else encode_rates_delta(cluster.view, before, [], [], blobs)
         )
-        payload = bytearray(join(document, blobs))
+        payload = bytearray(pack_payload(document, blobs))
         for _ in range(rng.randint(1, 4)):
             payload[rng.randrange(len(payload))] = rng.randrange(256)
         try:
             if is_whole:
-                read_rates(*split(bytes(payload))).view()
+                decode_rates(*unpack_payload(bytes(payload))).view()
             else:
                 state = RatesState()
-                read_moment(state, *split(bytes(payload)))
+                apply_rates_delta(state, *unpack_payload(bytes(payload)))
                 state.view()
         except ProtocolError:
             continue

@@ -12,20 +12,20 @@ from typing import Any
 import pytest
 
 from ktui.adapters.cluster.events import ClusterIdentified
-from ktui.adapters.common.errors import ConfigError, WrongCluster
-from ktui.adapters.live.reducer import Reducer
+from ktui.adapters.common.errors import ConfigError, WrongClusterError
+from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.recordings.documents import (
-    Batch,
-    Broken,
-    HealthRecorded,
-    Opening,
-    RatesMoment,
+    ChapterState,
+    DataLossStep,
+    EventsStep,
+    HealthStep,
+    RatesStep,
     SourceHealth,
     Step,
 )
 from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, MARKER, VERSION
-from ktui.adapters.recordings.index import find
-from ktui.adapters.recordings.recorder import CHAPTER_MOST_S
+from ktui.adapters.recordings.index import build_index
+from ktui.adapters.recordings.recorder import MAX_CHAPTER_S
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.writer import RecordingFile
 from tests.adapters.cluster.clusters import stamp
@@ -54,16 +54,16 @@ def studio_of() -> Iterator[Callable[..., Studio]]:
         yield make_one
 
 
-def play(steps: list[Step]) -> tuple[Reducer, dict[float, dict[str, object]]]:
+def play(steps: list[Step]) -> tuple[TimelineReducer, dict[float, dict[str, object]]]:
     """What was on the screen, by the second."""
-    reducer, shown = Reducer(), dict[float, dict[str, object]]()
+    reducer, shown = TimelineReducer(), dict[float, dict[str, object]]()
     for step in steps:
-        if isinstance(step, Opening):
-            reducer = Reducer.from_checkpoint(step.memory)
+        if isinstance(step, ChapterState):
+            reducer = TimelineReducer.from_checkpoint(step.memory)
             shown[step.at] = picture(reducer.snapshot)
-        elif isinstance(step, Batch):
+        elif isinstance(step, EventsStep):
             reducer.apply(step.events)
-        elif isinstance(step, HealthRecorded):
+        elif isinstance(step, HealthStep):
             shown[step.at] = picture(reducer.snapshot)
     return reducer, shown
 
@@ -95,9 +95,9 @@ def test_playing_can_begin_with_any_chapter(path: Path, studio_of: Callable[...,
         lived = {at: seen for at, seen in studio.lived if at >= chapter.at}
         assert shown == lived
         opening = steps[0]
-        assert isinstance(opening, Opening)
+        assert isinstance(opening, ChapterState)
         for step in steps:
-            if isinstance(step, RatesMoment):
+            if isinstance(step, RatesStep):
                 step.apply(opening.rates)
         assert everything(opening.rates.view()) == everything(studio.views[-1])
 
@@ -107,7 +107,7 @@ def test_a_chapter_is_as_long_as_it_is_worth(path: Path, studio_of: Callable[...
     studio = studio_of(path)
     studio.seconds(400)
     states = [c.at for c in Recording(path).index.chapters]
-    assert all(60 <= b - a <= CHAPTER_MOST_S for a, b in pairwise(states))
+    assert all(60 <= b - a <= MAX_CHAPTER_S for a, b in pairwise(states))
 
 
 def test_a_killed_recorder_leaves_all_but_the_last_moment(
@@ -150,7 +150,7 @@ def test_after_damage_it_goes_on_with_the_next_chapter(path: Path, studio_of: Ca
     recording = Recording(path)
     assert recording.damage is None
     steps = list(recording.steps(0))
-    broken = [step for step in steps if isinstance(step, Broken)]
+    broken = [step for step in steps if isinstance(step, DataLossStep)]
     assert len(broken) == 1
     assert "corrupt at byte" in (recording.damage or "")
     assert recording.is_damaged
@@ -258,7 +258,7 @@ def test_a_clock_that_is_set_back_breaks_no_recording(path: Path, studio_of: Cal
     second = studio_of(path, seed=2)
     second.seconds(5)
     second.recorder.close()
-    moments = [step.at for step in Recording(path).steps(0) if isinstance(step, Opening | HealthRecorded)]
+    moments = [step.at for step in Recording(path).steps(0) if isinstance(step, ChapterState | HealthStep)]
     assert moments == sorted(moments)
 
 
@@ -267,7 +267,7 @@ def test_another_cluster_is_refused(path: Path, studio_of: Callable[..., Studio]
     studio = studio_of(path)
     studio.reducer.apply(studio.batches[0])
     studio.reducer.apply([ClusterIdentified(stamp(), "another", None)])
-    with pytest.raises(WrongCluster, match="use another file"):
+    with pytest.raises(WrongClusterError, match="use another file"):
         studio.recorder.tick(SourceHealth())
     assert path.read_bytes() == before
 
@@ -286,7 +286,7 @@ def test_a_bounded_recording_drops_its_oldest_chapters(path: Path, studio_of: Ca
     kept = {at: seen for at, seen in studio.lived if at >= recording.begins_at}
     assert shown == kept
     assert len(kept) > 100
-    assert find(path.read_bytes(), "again").chapters == recording.index.chapters
+    assert build_index(path.read_bytes(), "again").chapters == recording.index.chapters
     assert [p.name for p in path.parent.iterdir()] == [path.name]
 
 

@@ -10,11 +10,11 @@ import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import NoResponseError, ProtocolError
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.rates.view import EMPTY_VIEW
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.rates.view import EMPTY_RATES
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
-from ktui.adapters.recordings.replay_feed import MOST_SPEED, ReplayFeed
+from ktui.adapters.recordings.replay_feed import MAX_SPEED, ReplayFeed
 from tests.adapters.cluster.histories import picture
 from tests.adapters.recordings.studio import Studio
 from tests.support.patience import PATIENCE_S
@@ -30,10 +30,10 @@ class Watched:
         self.feed = ReplayFeed(player, **options)
         self.snapshots: queue.SimpleQueue[ClusterSnapshot] = queue.SimpleQueue()
         self.said: list[str] = []
-        self.rates = EMPTY_VIEW
+        self.rates = EMPTY_RATES
         self.feed.start(self._take, self.said.append)
 
-    def _take(self, picture: ClusterPicture) -> None:
+    def _take(self, picture: ClusterState) -> None:
         self.rates = picture.rates
         self.snapshots.put(picture.snapshot)
 
@@ -78,7 +78,7 @@ def watch(path: Path, studio: Studio) -> Iterator[Callable[..., Watched]]:
 
 
 def test_it_plays_to_the_end_and_stands_there(watch: Callable[..., Watched], studio: Studio) -> None:
-    watched = watch(speed=MOST_SPEED)
+    watched = watch(speed=MAX_SPEED)
     watched.until(lambda: picture(watched.last) == studio.lived[-1][1])
     watched.until(lambda: watched.feed.playing.is_at_end)
     assert not watched.feed.playing.is_running
@@ -160,8 +160,8 @@ def test_one_that_loops_begins_again_where_it_began(watch: Callable[..., Watched
 
 def test_speed_is_bounded(watch: Callable[..., Watched]) -> None:
     watched = watch(is_running=False)
-    assert watched.feed.scale_speed(1e9) == MOST_SPEED
-    watched.until(lambda: watched.feed.playing.speed == MOST_SPEED)
+    assert watched.feed.scale_speed(1e9) == MAX_SPEED
+    watched.until(lambda: watched.feed.playing.speed == MAX_SPEED)
     assert watched.feed.scale_speed(1e-9) == 0.25
 
 

@@ -8,40 +8,40 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.live.picture import PictureMaker
+from ktui.adapters.live.picture import StatePublisher
 from ktui.adapters.rates.store import RateStore
-from ktui.adapters.rates.view import EMPTY_VIEW
+from ktui.adapters.rates.view import EMPTY_RATES
 from ktui.adapters.recordings.recorder import Recorder
-from ktui.adapters.recordings.session import Session
+from ktui.adapters.recordings.session import RecordingSession
 from ktui.adapters.recordings.writer import RecordingFile
 from tests.support.patience import PATIENCE_S
 
 
-def made_up_session(folder: Path, pictures: PictureMaker) -> Session:
+def made_up_session(folder: Path, pictures: StatePublisher) -> RecordingSession:
     poll = SimpleNamespace(rates=SimpleNamespace(store=RateStore(), pin=lambda topics: None))
     cluster: Any = SimpleNamespace(poll=poll, last_error=lambda: None, period_s=lambda: 1.0)
     cluster.pictures, cluster.heard_at = pictures, lambda: None
-    return Session(cluster, RecordingFile(folder / "made-up.ktui", limit_bytes=1 << 20), "made-up")
+    return RecordingSession(cluster, RecordingFile(folder / "made-up.ktui", limit_bytes=1 << 20), "made-up")
 
 
 async def test_a_recorder_that_has_finished_is_told_nothing_more(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    pictures, told = PictureMaker(), list[object]()
+    pictures, told = StatePublisher(), list[object]()
     monkeypatch.setattr(Recorder, "rates", told.append)
     session = made_up_session(tmp_path, pictures)
-    pictures.take_rates(EMPTY_VIEW)
+    pictures.take_rates(EMPTY_RATES)
     session.finish()
-    pictures.take_rates(EMPTY_VIEW)
-    assert told == [EMPTY_VIEW]
+    pictures.take_rates(EMPTY_RATES)
+    assert told == [EMPTY_RATES]
 
 
 async def test_a_recording_is_as_long_as_asked_for_when_the_clock_is_set_back(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ktui.adapters.recordings.session.FRAME_S", 0.01)
+    monkeypatch.setattr("ktui.adapters.recordings.session.FRAME_INTERVAL_S", 0.01)
     monkeypatch.setattr(time, "time", lambda: 0.0)
-    session = made_up_session(tmp_path, PictureMaker())
+    session = made_up_session(tmp_path, StatePublisher())
     frames: list[float] = []
     # The session's own clock advances only with its frames, so their number is exact.
     clock = SimpleNamespace(monotonic=lambda: len(frames) * 0.01, time=time.time)

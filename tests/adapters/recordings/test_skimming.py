@@ -9,9 +9,16 @@ from typing import Any
 import pytest
 
 from ktui.adapters import recordings
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.recordings.documents import Batch, CaughtUp, HealthRecorded, Opening, RatesMoment, Step
-from ktui.adapters.recordings.payload import split
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.recordings.documents import (
+    CatchUpStep,
+    ChapterState,
+    EventsStep,
+    HealthStep,
+    RatesStep,
+    Step,
+)
+from ktui.adapters.recordings.payload import unpack_payload
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.replay_feed import ReplayFeed
@@ -48,16 +55,18 @@ def test_in_a_real_incident_as_it_was_recorded_before_and_as_it_is_now(
     studio = Studio(tmp_path / "r")
     for step in Recording(DEMO).steps(0):
         studio.now = step.at
-        if isinstance(step, Opening | Batch):
-            events = step.memory.events if isinstance(step, Opening) else step.events
+        if isinstance(step, ChapterState | EventsStep):
+            events = step.memory.events if isinstance(step, ChapterState) else step.events
             studio.reducer.apply(events)
             studio.recorder.events(events)
-        elif isinstance(step, HealthRecorded):
+        elif isinstance(step, HealthStep):
             studio.recorder.tick(step.pulse)
     studio.recorder.close()
     tape, read = Recording(tmp_path / "r"), list[bytes]()
     assert_jumps_arrive(tape)
-    monkeypatch.setattr(skimmer, "split", lambda payload: (read.append(payload), split(payload))[1])
+    monkeypatch.setattr(
+        skimmer, "unpack_payload", lambda payload: (read.append(payload), unpack_payload(payload))[1]
+    )
     last = tape.index.chapters[-1].at
     list(tape.steps(0, last))
     assert 0 < len(read) < 0.7 * (last - tape.begins_at), "routine frames are not even parsed"
@@ -74,13 +83,13 @@ def test_what_sources_only_repeat_is_not_reduced_again() -> None:
     tape = Recording(DEMO)
     end = tape.index.chapters[-1].at
     whole, skimmed = ([step for step in tape.steps(0, at) if step.at <= end] for at in (0.0, end))
-    assert isinstance(skimmed[-1], CaughtUp)
-    assert not any(isinstance(step, RatesMoment) for step in skimmed)
+    assert isinstance(skimmed[-1], CatchUpStep)
+    assert not any(isinstance(step, RatesStep) for step in skimmed)
     assert 3 * events_in(skimmed) < events_in(whole)
 
 
 def test_the_moment_is_shown_first_and_what_happened_before_follows() -> None:
-    tape, pictures = Recording(DEMO), SimpleQueue[ClusterPicture]()
+    tape, pictures = Recording(DEMO), SimpleQueue[ClusterState]()
     played, feed = Player(tape), ReplayFeed(Player(tape), is_running=False)
     played.play_until(tape.ends_at)
     feed.seek(tape.ends_at)
@@ -104,4 +113,4 @@ def test_a_quick_jump_into_a_damaged_chapter_shows_how_things_stood_before(tmp_p
 
 
 def events_in(steps: list[Step]) -> int:
-    return sum(len(step.events) for step in steps if isinstance(step, Batch))
+    return sum(len(step.events) for step in steps if isinstance(step, EventsStep))

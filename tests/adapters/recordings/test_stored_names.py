@@ -9,9 +9,9 @@ from pathlib import Path
 from typing import get_args, get_type_hints
 
 from ktui.adapters.cluster.events import ClusterEvent
-from ktui.adapters.cluster.reducer_memory import Memory
+from ktui.adapters.cluster.reducer_memory import ReducerCheckpoint
 from ktui.adapters.connectors.model import Connector
-from ktui.adapters.groups.model import GroupDetail, GroupListed
+from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.adapters.problems.model import Problem
 from ktui.adapters.rates.exact import BrokerRates
 from ktui.adapters.recordings.documents import SourceHealth
@@ -21,10 +21,10 @@ from ktui.adapters.recordings.stored_names import EVENT_CLASSES, NEVER_WRITTEN, 
 PINNED = Path(__file__).with_name("stored_schema.json")
 ROOTS = {
     **EVENT_CLASSES,
-    "memory": Memory,
+    "memory": ReducerCheckpoint,
     "pulse": SourceHealth,
     "broker rates": BrokerRates,
-    "listed group": GroupListed,
+    "listed group": GroupListing,
     "group": GroupDetail,
     "connector": Connector,
     "problem": Problem,

@@ -9,7 +9,14 @@ from itertools import chain
 
 import pytest
 
-from ktui.adapters.records.filters.conditions import AllOf, AnyContains, AnyOf, Condition, Within, Without
+from ktui.adapters.records.filters.conditions import (
+    AllOf,
+    AnyContains,
+    AnyOf,
+    Condition,
+    InTimeRange,
+    Negation,
+)
 from ktui.adapters.records.filters.filter_text import parse_filter
 from tests.adapters.records.filters.test_filter_text import NOW, record
 
@@ -93,7 +100,7 @@ def test_understood(typed: str, means: str) -> None:
     ],
 )
 def test_a_date_and_a_time_with_a_blank_between_them(typed: str, at: int) -> None:
-    assert parse_filter(typed, NOW).conditions == (Within(since=at),)
+    assert parse_filter(typed, NOW).conditions == (InTimeRange(since=at),)
     assert parse_filter(f"{typed} key=c42 and failed", NOW).since == at
 
 
@@ -177,7 +184,7 @@ def texts_of(condition: Condition) -> list[bytes]:
     match condition:
         case AnyContains(part):
             return [part]
-        case Without(inner):
+        case Negation(inner):
             return texts_of(inner)
         case AllOf(parts) | AnyOf(parts):
             return list(chain.from_iterable(map(texts_of, parts)))

@@ -5,8 +5,8 @@ from datetime import timedelta, timezone
 import pytest
 
 from ktui.adapters.records.keys import KeyFormat, key_bytes
-from ktui.adapters.records.tail_start import EARLIEST, LATEST, Back, Offset, Since, Start, parse_start
-from ktui.adapters.records.typed_times import moment_ms
+from ktui.adapters.records.tail_start import EARLIEST, LATEST, LastRecords, Offset, Since, Start, parse_start
+from ktui.adapters.records.typed_times import parse_record_time_ms
 
 NOW = 1_763_902_800_000
 AN_HOUR_AHEAD = timezone(timedelta(hours=1))
@@ -17,7 +17,7 @@ AN_HOUR_AHEAD = timezone(timedelta(hours=1))
     [
         ("latest", LATEST),
         ("Earliest", EARLIEST),
-        ("-10", Back(10)),
+        ("-10", LastRecords(10)),
         ("+0", Offset(0)),
         ("+12345", Offset(12345)),
         ("-5m", Since(NOW - 300_000, "2025-11-23 12:55:00 UTC")),
@@ -49,8 +49,8 @@ def test_a_time_that_cannot_be_is_refused_with_what_to_type_instead() -> None:
 
 
 def test_without_a_zone_it_is_utc_or_the_zone_that_is_shown() -> None:
-    assert moment_ms("2025-11-23T13:00:00", NOW) == NOW
-    assert moment_ms("2025-11-23T14:00:00", NOW, AN_HOUR_AHEAD) == NOW
+    assert parse_record_time_ms("2025-11-23T13:00:00", NOW) == NOW
+    assert parse_record_time_ms("2025-11-23T14:00:00", NOW, AN_HOUR_AHEAD) == NOW
     assert str(parse_start("14:00", NOW, AN_HOUR_AHEAD)) == "2025-11-23 14:00:00 UTC+01:00"
 
 

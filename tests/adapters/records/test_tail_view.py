@@ -1,7 +1,7 @@
 from __future__ import annotations
 
 from ktui.adapters.records.record import Record, TimestampType
-from ktui.adapters.records.tail_view import Window
+from ktui.adapters.records.tail_view import RecordWindow
 
 
 def record(offset: int) -> Record:
@@ -9,7 +9,7 @@ def record(offset: int) -> Record:
 
 
 def test_a_window_keeps_its_numbers() -> None:
-    window = Window((tuple(map(record, range(3))), (record(3),)), (10, 13))
+    window = RecordWindow((tuple(map(record, range(3))), (record(3),)), (10, 13))
     assert (window.first, window.end, len(window)) == (10, 14, 4)
     assert [each.offset for each in window] == [0, 1, 2, 3]
     assert window.get(9) is None
@@ -18,7 +18,7 @@ def test_a_window_keeps_its_numbers() -> None:
     assert found is not None
     assert found.place == (0, 3)
     assert [each.offset for each in window.between(0, 12)] == [0, 1]
-    assert (Window().first, Window().end, len(Window())) == (0, 0, 0)
+    assert (RecordWindow().first, RecordWindow().end, len(RecordWindow())) == (0, 0, 0)
 
 
 def test_size_counts_everything() -> None:

@@ -11,19 +11,19 @@ from urllib.error import HTTPError
 import pytest
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.login_tries import LoginTries
+from ktui.adapters.common.login_tries import LoginBackoff
 from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.routes import login_turns
 from ktui.adapters.routes.parse import parse_via
 from ktui.adapters.routes.proxies import Proxy
-from ktui.adapters.routes.route import HopFailed
-from ktui.adapters.routes.ssh import SshRoute
-from ktui.adapters.routes.web_server import WebServer
+from ktui.adapters.routes.route import TunnelError
+from ktui.adapters.routes.ssh import SshTunnel
+from ktui.adapters.routes.web_server import JsonHttpClient
 from tests.support.network.proxies import HttpConnect, Socks
 
 MINUTE, DAY = 60, 86_400
 BROKER = Address("b.invalid", 9092)
-MAKE = LoginTries.__init__
+MAKE = LoginBackoff.__init__
 SSH = """#!/bin/sh
 echo asked >> "$0.log"
 echo "ops@bastion: $(cat "$0.says")" >&2
@@ -43,7 +43,7 @@ class Clock:
 def clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
     """Of all logins that are begun in the test."""
     clock = Clock()
-    monkeypatch.setattr(LoginTries, "__init__", lambda tries, _=None: MAKE(tries, clock))
+    monkeypatch.setattr(LoginBackoff, "__init__", lambda tries, _=None: MAKE(tries, clock))
     return clock
 
 
@@ -57,7 +57,7 @@ def test_a_proxy_that_refuses_a_login_is_told_it_three_times(
         assert isinstance(route, Proxy)
 
         def refused(_: int = 0) -> None:
-            with pytest.raises(HopFailed, match="rejected the username and password"):
+            with pytest.raises(TunnelError, match="rejected the username and password"):
                 route.open(BROKER, 5)
 
         with ThreadPoolExecutor(8) as all_at_once:
@@ -88,16 +88,16 @@ def test_ssh_is_not_let_in_again_and_again(
     program.chmod(0o755)
     (tmp_path / "ssh.says").write_text(says)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
-    route = SshRoute("ssh:bastion", "bastion", ("bastion",), clock)
+    route = SshTunnel("ssh:bastion", "bastion", ("bastion",), clock)
     for _ in range(20):
         clock.now += 90
         for broker in range(3):
-            with pytest.raises(HopFailed, match="cannot open an SSH connection to bastion"):
+            with pytest.raises(TunnelError, match="cannot open an SSH connection to bastion"):
                 route.open(Address(f"b{broker}", 9092), 5)
     asked = (tmp_path / "ssh.log").read_text().count("asked")
     assert asked == expected
     route.retry_now()
-    with pytest.raises(HopFailed):
+    with pytest.raises(TunnelError):
         route.open(BROKER, 5)
     assert (tmp_path / "ssh.log").read_text().count("asked") == asked + 1
     route.log_in()
@@ -124,7 +124,7 @@ def test_a_registry_that_refuses_a_login_is_told_it_three_times(clock: Clock) ->
         url = f"http://ann:wrong@127.0.0.1:{server.server_port}"
 
         def refused() -> None:
-            there = WebServer(parse_web_address(url, "no address"), 5, None, None)
+            there = JsonHttpClient(parse_web_address(url, "no address"), 5, None, None)
             with pytest.raises(HTTPError) as caught:
                 there.request("/subjects")
             with caught.value as error:
@@ -134,7 +134,7 @@ def test_a_registry_that_refuses_a_login_is_told_it_three_times(clock: Clock) ->
             clock.now += MINUTE
             refused()
         assert Locked.asked == 3
-        login_turns.wish_all()
+        login_turns.retry_logins_now()
         refused()
         refused()
         assert Locked.asked == 4

@@ -18,16 +18,16 @@ from urllib.error import URLError
 import psutil
 import pytest
 
-from ktui.adapters.authentication.client_properties import security_of
+from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.authentication.security import Security
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConfigError, ConnectFailed, ConnectionBroke, ConnectStep
-from ktui.adapters.rates.sampling.http_counters import CountersAt
+from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectionLostError, ConnectStep
+from ktui.adapters.rates.sampling.http_counters import MetricsEndpoint
 from ktui.adapters.routes.parse import parse_via
-from ktui.adapters.routes.route import HopFailed
-from ktui.adapters.routes.web import opener
+from ktui.adapters.routes.route import TunnelError
+from ktui.adapters.routes.web import create_opener
 from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.client.connections.test_connection_tls import TRUST, server
 from tests.adapters.rates.test_metrics_text import STRIMZI
@@ -68,8 +68,8 @@ def wait_until(holds: Callable[[], object]) -> None:
         time.sleep(0.02)
 
 
-async def refusal(via: str, address: Address, timeout_s: float = 20) -> ConnectFailed:
-    with pytest.raises(ConnectFailed) as caught:
+async def refusal(via: str, address: Address, timeout_s: float = 20) -> ConnectError:
+    with pytest.raises(ConnectError) as caught:
         await ConnectionOpener(Security(via=parse_via(via))).open(address, timeout_s=timeout_s)
     return caught.value
 
@@ -81,7 +81,7 @@ async def test_a_name_that_only_the_far_end_knows(via: str) -> None:
         connection = await ConnectionOpener(Security(via=parse_via(via))).open(broker, timeout_s=20)
         assert await connection.exchange(REQUEST) == (b"\0answer" * 100_000)[1:]
         stub.cut()
-        with pytest.raises(ConnectionBroke):
+        with pytest.raises(ConnectionLostError):
             await connection.exchange(REQUEST)
         connection.abort()
 
@@ -89,13 +89,13 @@ async def test_a_name_that_only_the_far_end_knows(via: str) -> None:
 async def test_tls_checks_the_name_of_the_broker(via: str) -> None:
     stub = Stub(tls=server(), answers={METADATA: b"\0answer"})
     security = Security(via=parse_via(via))
-    tls = security_of(f"security.protocol=SSL\n{TRUST}", "client.properties")
+    tls = parse_security(f"security.protocol=SSL\n{TRUST}", "client.properties")
     connector = ConnectionOpener(Security(tls.protocol, tls=tls.tls, via=security.via))
     async with running(stub):
         connection = await connector.open(Address("localhost", stub.address.port), timeout_s=20)
         assert await connection.exchange(REQUEST) == b"answer"
         connection.abort()
-        with pytest.raises(ConnectFailed, match="certificate was rejected: hostname mismatch") as caught:
+        with pytest.raises(ConnectError, match="certificate was rejected: hostname mismatch") as caught:
             await connector.open(Address("kafka-1.invalid", stub.address.port), timeout_s=20)
         assert caught.value.step is ConnectStep.TLS
 
@@ -193,11 +193,11 @@ def test_nothing_outlives_a_killed_ktui(tmp_path: Path) -> None:
     script = textwrap.dedent("""
         import sys, time
         from ktui.adapters.common.addresses import Address
-        from ktui.adapters.routes.guard import ProgramGuard
+        from ktui.adapters.routes.guard import ProcessWatchdog
         from ktui.adapters.routes.parse import parse_via
         route = parse_via("sh -c 'trap : HUP; sleep 1000.75 & echo $!; wait' {host} {port}")
         sockets = [route.open(Address("a", 1), 5) for _ in range(2)]
-        print(*(sock.recv(20).decode().strip() for sock in sockets), ProgramGuard.here().folder, flush=True)
+        print(*(sock.recv(20).decode().strip() for sock in sockets), ProcessWatchdog.here().folder, flush=True)
         time.sleep(1000)
     """)
     with subprocess.Popen([sys.executable, "-c", script], stdout=subprocess.PIPE, text=True) as process:
@@ -227,7 +227,7 @@ async def test_http_goes_the_same_way(via: str, monkeypatch: pytest.MonkeyPatch)
     threading.Thread(target=web.serve_forever, args=(0.01,), daemon=True).start()
     try:
         url = f"http://b1.invalid:{web.server_address[1]}/metrics"
-        assert (await CountersAt(url, parse_via(via)).fetch()).handler_idle == 0.97
+        assert (await MetricsEndpoint(url, parse_via(via)).fetch()).handler_idle == 0.97
     finally:
         web.shutdown()
         web.server_close()
@@ -240,7 +240,9 @@ async def test_https_checks_the_name_of_the_server(via: str, monkeypatch: pytest
     monkeypatch.setenv("SSL_CERT_FILE", TRUST.rpartition("=")[2].strip())
 
     def get(host: str) -> int:
-        with opener(parse_via(via)).open(f"https://{host}:{web.server_address[1]}/", timeout=20) as answer:
+        with create_opener(parse_via(via)).open(
+            f"https://{host}:{web.server_address[1]}/", timeout=20
+        ) as answer:
             return int(answer.status)
 
     try:
@@ -268,5 +270,5 @@ async def test_places_of_brokers() -> None:
 
 
 def test_a_program_that_is_not_there() -> None:
-    with pytest.raises(HopFailed, match="nothing-here cannot be started: No such file"):
+    with pytest.raises(TunnelError, match="nothing-here cannot be started: No such file"):
         parse_via("nothing-here {host} {port}").open(Address("a", 1), 1)

@@ -17,15 +17,15 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
+    AllAddressesFailedError,
     ConfigError,
-    ConnectFailed,
-    ConnectionBroke,
+    ConnectError,
+    ConnectionLostError,
     ConnectStep,
-    NobodyReached,
 )
 from ktui.adapters.routes.parse import parse_via
-from ktui.adapters.routes.route import HopFailed
-from ktui.adapters.routes.web import opener
+from ktui.adapters.routes.route import TunnelError
+from ktui.adapters.routes.web import create_opener
 from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.routes.test_routes import REQUEST, children
 from tests.support.network import sshd
@@ -49,7 +49,7 @@ def connector(server: Sshd) -> ConnectionOpener:
 
 
 async def refusal(connector: ConnectionOpener, address: Address) -> str:
-    with pytest.raises(ConnectFailed) as caught:
+    with pytest.raises(ConnectError) as caught:
         await connector.open(address, timeout_s=20)
     assert caught.value.step is ConnectStep.CONNECT
     return caught.value.reason
@@ -60,7 +60,7 @@ async def reconnected(connector: ConnectionOpener, address: Address) -> Connecti
     while True:
         try:
             return await connector.open(address, timeout_s=20)
-        except ConnectFailed:
+        except ConnectError:
             assert time.monotonic() < until
             await asyncio.sleep(0.1)
 
@@ -99,7 +99,7 @@ async def test_a_broker_that_closes_is_noticed_at_once(server: Sshd) -> None:
         waiting = asyncio.create_task(connection.exchange(REQUEST))
         await is_asked.wait()
         stub.cut()
-        with pytest.raises(ConnectionBroke, match="closed before the response"):
+        with pytest.raises(ConnectionLostError, match="closed before the response"):
             await waiting
 
 
@@ -116,7 +116,7 @@ async def test_a_server_that_is_away_for_a_while(
         connection = await there.open(broker, timeout_s=20)
         server.end()
         for _ in range(2):
-            with pytest.raises(ConnectionBroke, match=r"the SSH connection to 127\.0\.0\.1 was lost"):
+            with pytest.raises(ConnectionLostError, match=r"the SSH connection to 127\.0\.0\.1 was lost"):
                 await connection.exchange(REQUEST)
         assert (
             await refusal(there, broker) == "cannot open an SSH connection to 127.0.0.1: Connection refused"
@@ -132,7 +132,7 @@ async def test_a_hop_that_is_dead_is_told_once(server: Sshd) -> None:
     server.end()
     pool = BrokerPool([Address(name, 9092) for name in NAMES], Security(via=parse_via(server.via)))
     for _ in range(3):
-        with pytest.raises(NobodyReached) as caught:
+        with pytest.raises(AllAddressesFailedError) as caught:
             await pool.bootstrap_link(Lane.READ, timeout_s=20).versions()
         told = "cannot connect to any address: cannot open an SSH connection to 127.0.0.1: Connection refused"
         assert str(caught.value) == told
@@ -146,8 +146,8 @@ async def test_what_the_far_end_cannot_reach(server: Sshd) -> None:
     assert "not known" in reason
     assert (await refusal(there, Address(NAMES[0], 1))).endswith("Connection refused")
     told = rf"127\.0\.0\.1 cannot reach {NAMES[0]}:1: Connection refused"
-    with pytest.raises(HopFailed, match=told):  # a schema registry, for example
-        await asyncio.to_thread(opener(parse_via(server.via)).open, f"http://{NAMES[0]}:1/", None, 20)
+    with pytest.raises(TunnelError, match=told):  # a schema registry, for example
+        await asyncio.to_thread(create_opener(parse_via(server.via)).open, f"http://{NAMES[0]}:1/", None, 20)
 
 
 async def test_the_terminal_is_asked_for_a_password_before_the_first_screen(server: Sshd) -> None:
@@ -200,7 +200,7 @@ async def test_a_login_that_takes_longer_than_a_question_may(
     stub, there = Stub(), connector(server)
     async with running(stub):
         broker = Address(NAMES[0], stub.address.port)
-        with pytest.raises(ConnectFailed) as caught:
+        with pytest.raises(ConnectError) as caught:
             await there.open(broker, timeout_s=0.5)
         assert str(caught.value) == f"no response through {server.via} within 0.5 s"
         (await there.open(broker, timeout_s=20)).abort()

@@ -18,9 +18,9 @@ import pytest
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.web_address import WebAddress, parse_web_address
-from ktui.adapters.records.decoding.registry_client import Failed
+from ktui.adapters.records.decoding.registry_client import RegistryError
 from ktui.adapters.routes.parse import parse_via
-from ktui.adapters.routes.web_server import WebServer
+from ktui.adapters.routes.web_server import JsonHttpClient
 from ktui.adapters.schemas.subjects import SubjectRegistry
 from tests.support.network.proxies import Socks
 
@@ -76,7 +76,7 @@ def serving(tls: ssl.SSLContext | None = None) -> Iterator[Server]:
 
 def test_one_connection_serves_many_questions() -> None:
     with serving() as server:
-        asking = WebServer(server.address, 20, None, None)
+        asking = JsonHttpClient(server.address, 20, None, None)
         for _ in range(3):
             assert asking.request("/a") == b"[1]"
             with pytest.raises(HTTPError) as caught:
@@ -87,7 +87,7 @@ def test_one_connection_serves_many_questions() -> None:
 
 def test_a_connection_that_the_server_closed_is_not_used() -> None:
     with serving() as server:
-        asking = WebServer(server.address, 20, None, None)
+        asking = JsonHttpClient(server.address, 20, None, None)
         for count in (1, 2):
             assert asking.request("/a") == b"[1]"
             assert len(server.connections) == count
@@ -96,7 +96,7 @@ def test_a_connection_that_the_server_closed_is_not_used() -> None:
 
 def test_also_through_a_proxy() -> None:
     with serving() as server, Socks() as proxy:
-        asking = WebServer(server.address, 20, parse_via(f"socks5://{proxy.address}"), None)
+        asking = JsonHttpClient(server.address, 20, parse_via(f"socks5://{proxy.address}"), None)
         assert [asking.request("/a") for _ in range(3)] == [b"[1]"] * 3
         assert len(proxy.asked) == 1
 
@@ -109,7 +109,7 @@ def test_half_an_answer_is_none() -> None:
                 return 100
 
         server.answers["/half"] = Half(b"[")
-        asking = WebServer(server.address, 0.3, None, None)
+        asking = JsonHttpClient(server.address, 0.3, None, None)
         until = time.monotonic() + 20
         with pytest.raises((TimeoutError, http.client.IncompleteRead)):
             asking.request("/half")
@@ -126,7 +126,7 @@ def test_a_registry_with_a_certificate_of_the_brokers_authority(tmp_path: Path) 
     with serving(tls) as server:
         server.answers["/subjects"] = b'["b", "a"]'
         url = f"https://localhost:{server.server_port}"
-        with pytest.raises(Failed, match=r"not trusted .* ssl\.truststore\.location"):
+        with pytest.raises(RegistryError, match=r"not trusted .* ssl\.truststore\.location"):
             SubjectRegistry(url, 20).names()
         assert SubjectRegistry(url, 20, None, target.trust(url)).names() == ("a", "b")
         assert target.trust("http://localhost") is None

@@ -11,7 +11,7 @@ from ktui.adapters.sandbox import cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.layout import new_state, ports_needed
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.state import load_state, save_state
 
 
@@ -23,14 +23,14 @@ def sandbox(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Sandbox:
         raise SandboxError("no Java")
 
     monkeypatch.setattr(cluster, "find_java", no_java)
-    return Sandbox(SandboxSpec(Mode.KRAFT, tmp_path, brokers=1, controllers=1))
+    return Sandbox(SandboxSpec(SandboxMode.KRAFT, tmp_path, brokers=1, controllers=1))
 
 
 @pytest.mark.parametrize("asked", ["3.6", "4.1.1"])
 def test_a_folder_of_another_version_is_not_taken_for_it(
     asked: str, sandbox: Sandbox, tmp_path: Path
 ) -> None:
-    spec = SandboxSpec(Mode.KRAFT, tmp_path, brokers=1, controllers=1)
+    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path, brokers=1, controllers=1)
     save_state(tmp_path, new_state(spec, range(20_000, 20_000 + ports_needed(spec))))
     with pytest.raises(SandboxError, match=r"already has a kraft sandbox \(Kafka 4\.4\.0, .*--data-dir"):
         Sandbox(replace(spec, kafka_version=asked)).up()
@@ -64,7 +64,7 @@ def test_one_that_was_cut_off_while_it_was_made_is_made_again(sandbox: Sandbox, 
 
 
 def test_only_what_a_sandbox_made_is_deleted_with_it(sandbox: Sandbox, tmp_path: Path) -> None:
-    spec = SandboxSpec(Mode.KRAFT, tmp_path, brokers=1, controllers=1)
+    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path, brokers=1, controllers=1)
     save_state(tmp_path, new_state(spec, range(20_000, 20_000 + ports_needed(spec))))
     put_file(tmp_path / "data" / "log")
     file = put_file(tmp_path / "src" / "main.py")

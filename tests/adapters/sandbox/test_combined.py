@@ -10,40 +10,40 @@ from click.testing import CliRunner
 
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.properties import server_properties
-from ktui.adapters.sandbox.spec import Mode
+from ktui.adapters.sandbox.spec import SandboxMode
 from ktui.adapters.sandbox.state import STATE_FILE, load_state, save_state
-from ktui.adapters.sandbox.status import status_of
-from ktui.tui.cli.sandboxes.choice import Asked, asked_spec
+from ktui.adapters.sandbox.status import inspect_sandbox
+from ktui.tui.cli.sandboxes.choice import SandboxOptions, build_sandbox_spec
 from ktui.tui.cli.sandboxes.commands import sandbox
 from tests.adapters.sandbox.test_properties import FOLDER, read, state_of
 
 
 def test_the_first_three_brokers_are_also_the_controllers() -> None:
-    state = state_of(Mode.KRAFT, brokers=4, is_combined=True)
+    state = state_of(SandboxMode.KRAFT, brokers=4, is_combined=True)
     settings = [read(server_properties(FOLDER, state, node)) for node in state.nodes]
     assert [each["process.roles"] for each in settings] == [*["broker,controller"] * 3, "broker"]
     assert settings[0]["listeners"] == "PLAINTEXT://127.0.0.1:20000,CONTROLLER://127.0.0.1:20001"
     controllers = "127.0.0.1:20001,127.0.0.1:20003,127.0.0.1:20005"
     assert {each["controller.quorum.bootstrap.servers"] for each in settings} == {controllers}
-    assert status_of(FOLDER, Mode.KRAFT, state).bootstrap_controllers == controllers
+    assert inspect_sandbox(FOLDER, SandboxMode.KRAFT, state).bootstrap_controllers == controllers
 
 
 def test_a_static_quorum_lists_the_controller_listeners() -> None:
-    state = state_of(Mode.KRAFT, brokers=1, is_combined=True, kafka_version="3.6")
+    state = state_of(SandboxMode.KRAFT, brokers=1, is_combined=True, kafka_version="3.6")
     settings = read(server_properties(FOLDER, state, state.nodes[0]))
     assert settings["controller.quorum.voters"] == "1@127.0.0.1:20001"
 
 
 def test_a_combined_sandbox_is_resumed_without_the_option(tmp_path: Path) -> None:
-    state = state_of(Mode.KRAFT, brokers=4, is_combined=True)
+    state = state_of(SandboxMode.KRAFT, brokers=4, is_combined=True)
     save_state(tmp_path, state)
     assert load_state(tmp_path) == state
-    spec = asked_spec(Asked(data_dir=tmp_path))
+    spec = build_sandbox_spec(SandboxOptions(data_dir=tmp_path))
     assert (spec.is_combined, spec.brokers, spec.coordinators) == (True, 4, 3)
 
 
 def test_a_state_file_without_controller_ports_opens(tmp_path: Path) -> None:
-    state = state_of(Mode.KRAFT)
+    state = state_of(SandboxMode.KRAFT)
     save_state(tmp_path, state)
     raw = json.loads((tmp_path / STATE_FILE).read_text())
     for node in raw["nodes"]:
@@ -70,6 +70,6 @@ def test_impossible_combinations_are_refused(
 
 
 def test_an_existing_sandbox_is_not_converted(tmp_path: Path) -> None:
-    save_state(tmp_path, state_of(Mode.KRAFT))
+    save_state(tmp_path, state_of(SandboxMode.KRAFT))
     ran = CliRunner().invoke(sandbox, ["up", "--combined", "--data-dir", str(tmp_path)])
     assert ", 3 brokers, 3 controllers, " in str(ran.exception)

@@ -14,10 +14,10 @@ from ktui.adapters.sandbox.connect.worker_properties import RELEASE, worker_prop
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.layout import new_state, ports_needed
 from ktui.adapters.sandbox.locked_jars import locked_jars
-from ktui.adapters.sandbox.nodes.processes import Life
-from ktui.adapters.sandbox.spec import Mode, Role, SandboxSpec
+from ktui.adapters.sandbox.nodes.processes import ProcessState
+from ktui.adapters.sandbox.spec import Role, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.state import SandboxState, load_state, save_state
-from ktui.adapters.sandbox.status import status_of
+from ktui.adapters.sandbox.status import inspect_sandbox
 
 
 def state_of(spec: SandboxSpec) -> SandboxState:
@@ -25,14 +25,14 @@ def state_of(spec: SandboxSpec) -> SandboxState:
 
 
 def test_a_worker_comes_after_the_other_nodes_and_knows_the_brokers(tmp_path: Path) -> None:
-    state = state_of(SandboxSpec(Mode.KRAFT, tmp_path, 2, 1, connect_workers=1))
+    state = state_of(SandboxSpec(SandboxMode.KRAFT, tmp_path, 2, 1, connect_workers=1))
     worker = state.nodes[-1]
     assert (worker.name, worker.port) == ("connect-1", 20_003)
     settings = worker_properties(tmp_path, state, worker).splitlines()
     assert "bootstrap.servers=127.0.0.1:20000,127.0.0.1:20001" in settings
     assert "listeners=http://127.0.0.1:20003" in settings
     assert "config.storage.replication.factor=2" in settings
-    assert status_of(tmp_path, Mode.KRAFT, state).kafka_connect == "http://127.0.0.1:20003"
+    assert inspect_sandbox(tmp_path, SandboxMode.KRAFT, state).kafka_connect == "http://127.0.0.1:20003"
 
 
 def test_a_sandbox_that_is_there_gets_one_and_keeps_it(
@@ -42,7 +42,7 @@ def test_a_sandbox_that_is_there_gets_one_and_keeps_it(
         raise SandboxError("no Java")
 
     monkeypatch.setattr(cluster, "find_java", no_java)
-    spec = SandboxSpec(Mode.ZOOKEEPER, tmp_path, 1, 1)
+    spec = SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path, 1, 1)
     save_state(tmp_path, state_of(spec))
     for asked in (replace(spec, connect_workers=1), spec):
         with pytest.raises(SandboxError, match="no Java"):
@@ -62,7 +62,7 @@ def test_a_worker_that_takes_no_connector_is_ended_alone(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The cluster was running before."""
-    spec = SandboxSpec(Mode.KRAFT, tmp_path, brokers=1, controllers=1, connect_workers=1)
+    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path, brokers=1, controllers=1, connect_workers=1)
     state = state_of(spec)
     killed: list[Role] = []
 
@@ -71,13 +71,15 @@ def test_a_worker_that_takes_no_connector_is_ended_alone(
 
     monkeypatch.setattr(Sandbox, "_prepare_runtime", lambda _: None)
     monkeypatch.setattr(
-        cluster.faults, "life", lambda node: Life.GONE if node.role is Role.CONNECT else Life.RUNNING
+        cluster.faults,
+        "node_process_state",
+        lambda node: ProcessState.GONE if node.role is Role.CONNECT else ProcessState.RUNNING,
     )
     monkeypatch.setattr(cluster.faults, "kill", lambda node: killed.append(node.role))
     monkeypatch.setattr(cluster.servers, "start", lambda _, __, node: SimpleNamespace(node=node))
-    monkeypatch.setattr(cluster.servers, "running", lambda _, node: SimpleNamespace(node=node))
+    monkeypatch.setattr(cluster.servers, "track_running", lambda _, node: SimpleNamespace(node=node))
     monkeypatch.setattr(cluster.servers, "wait_until_serving", lambda *_, **__: None)
-    monkeypatch.setattr(cluster, "make_connectors", refuse)
+    monkeypatch.setattr(cluster, "create_sample_connectors", refuse)
     with pytest.raises(SandboxError, match="is not taken"):
         Sandbox(spec)._start_cluster(state, is_first_owner=False)
     assert killed == [Role.CONNECT]

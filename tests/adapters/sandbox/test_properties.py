@@ -14,13 +14,13 @@ from ktui.adapters.sandbox.properties import (
     server_properties,
     zookeeper_properties,
 )
-from ktui.adapters.sandbox.spec import Mode, Role, SandboxSpec
+from ktui.adapters.sandbox.spec import Role, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.state import Node, SandboxState
 
 FOLDER = Path("/data")
 
 
-def state_of(mode: Mode, **given: object) -> SandboxState:
+def state_of(mode: SandboxMode, **given: object) -> SandboxState:
     spec = SandboxSpec(mode, FOLDER, **given)  # type: ignore[arg-type]
     return new_state(spec, range(20_000, 20_000 + ports_needed(spec)))
 
@@ -34,7 +34,7 @@ def named(state: SandboxState, name: str) -> Node:
 
 
 def test_a_kraft_broker_knows_every_controller_and_itself() -> None:
-    state = state_of(Mode.KRAFT)
+    state = state_of(SandboxMode.KRAFT)
     settings = read(server_properties(FOLDER, state, named(state, "broker-2")))
     assert settings["process.roles"] == "broker"
     assert settings["node.id"] == "2"
@@ -48,7 +48,7 @@ def test_a_kraft_broker_knows_every_controller_and_itself() -> None:
 
 
 def test_a_migration_ties_both_sides_together() -> None:
-    state = with_controller(state_of(Mode.ZOOKEEPER), "id", 20_900)
+    state = with_controller(state_of(SandboxMode.ZOOKEEPER), "id", 20_900)
     assert state.spec(FOLDER).controllers == 1
     both = {
         "zookeeper.metadata.migration.enable": "true",
@@ -69,7 +69,7 @@ def test_a_migration_ties_both_sides_together() -> None:
 
 
 def test_a_kraft_controller_listens_for_controllers_only() -> None:
-    state = state_of(Mode.KRAFT)
+    state = state_of(SandboxMode.KRAFT)
     settings = read(server_properties(FOLDER, state, named(state, "controller-102")))
     assert settings["process.roles"] == "controller"
     assert settings["listeners"] == "CONTROLLER://127.0.0.1:20004"
@@ -77,7 +77,7 @@ def test_a_kraft_controller_listens_for_controllers_only() -> None:
 
 
 def test_a_broker_of_the_zookeeper_kind_has_no_quorum() -> None:
-    state = state_of(Mode.ZOOKEEPER)
+    state = state_of(SandboxMode.ZOOKEEPER)
     settings = read(server_properties(FOLDER, state, named(state, "broker-1")))
     assert settings["zookeeper.connect"] == "127.0.0.1:20003"
     assert settings["zookeeper.session.timeout.ms"] == "2000"
@@ -86,7 +86,7 @@ def test_a_broker_of_the_zookeeper_kind_has_no_quorum() -> None:
 
 def test_given_properties_win_over_ours() -> None:
     state = state_of(
-        Mode.KRAFT, properties={"auto.create.topics.enable": "true", "delete.topic.enable": "false"}
+        SandboxMode.KRAFT, properties={"auto.create.topics.enable": "true", "delete.topic.enable": "false"}
     )
     settings = read(server_properties(FOLDER, state, state.nodes[0]))
     assert settings["auto.create.topics.enable"] == "true"
@@ -95,14 +95,14 @@ def test_given_properties_win_over_ours() -> None:
 
 def test_internal_topics_never_want_more_replicas_than_there_are_brokers() -> None:
     for brokers, replicas in ((1, "1"), (2, "2"), (5, "3")):
-        state = state_of(Mode.KRAFT, brokers=brokers)
+        state = state_of(SandboxMode.KRAFT, brokers=brokers)
         settings = read(server_properties(FOLDER, state, state.nodes[0]))
         assert settings["offsets.topic.replication.factor"] == replicas
         assert settings["share.coordinator.state.topic.replication.factor"] == replicas
 
 
 def test_an_ensemble_names_its_members_and_a_single_zookeeper_nobody() -> None:
-    single, ensemble = state_of(Mode.ZOOKEEPER), state_of(Mode.ZOOKEEPER, controllers=3)
+    single, ensemble = state_of(SandboxMode.ZOOKEEPER), state_of(SandboxMode.ZOOKEEPER, controllers=3)
     alone = read(zookeeper_properties(FOLDER, single, named(single, "zookeeper-1")))
     assert not [name for name in alone if name.startswith("server.")]
     member = read(zookeeper_properties(FOLDER, ensemble, named(ensemble, "zookeeper-2")))
@@ -123,9 +123,9 @@ def test_what_ties_the_nodes_together_cannot_be_given() -> None:
 @pytest.mark.parametrize(
     ("spec", "said"),
     [
-        (SandboxSpec(Mode.KRAFT, FOLDER, brokers=0), "1 to 30 brokers, not 0"),
-        (SandboxSpec(Mode.KRAFT, FOLDER, controllers=31), "1 to 30 controllers, not 31"),
-        (SandboxSpec(Mode.KRAFT, Path("/a,b")), "comma"),
+        (SandboxSpec(SandboxMode.KRAFT, FOLDER, brokers=0), "1 to 30 brokers, not 0"),
+        (SandboxSpec(SandboxMode.KRAFT, FOLDER, controllers=31), "1 to 30 controllers, not 31"),
+        (SandboxSpec(SandboxMode.KRAFT, Path("/a,b")), "comma"),
     ],
 )
 def test_what_cannot_be_brought_up_is_refused(spec: SandboxSpec, said: str) -> None:
@@ -141,6 +141,8 @@ def test_ids_are_of_the_kind_that_tools_take() -> None:
 
 
 def test_nodes_are_named_as_documented() -> None:
-    names = [node.name for node in state_of(Mode.KRAFT).nodes]
+    names = [node.name for node in state_of(SandboxMode.KRAFT).nodes]
     assert names == ["broker-1", "broker-2", "broker-3", "controller-101", "controller-102", "controller-103"]
-    assert [node.name for node in state_of(Mode.ZOOKEEPER).nodes_with_role(Role.ZOOKEEPER)] == ["zookeeper-1"]
+    assert [node.name for node in state_of(SandboxMode.ZOOKEEPER).nodes_with_role(Role.ZOOKEEPER)] == [
+        "zookeeper-1"
+    ]

@@ -9,13 +9,15 @@ import pytest
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.layout import new_state
 from ktui.adapters.sandbox.properties import server_properties
-from ktui.adapters.sandbox.releases import NEWEST, VERSIONS, can_migrate, exact_version, version_of
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec, Security
+from ktui.adapters.sandbox.releases import NEWEST, VERSIONS, can_migrate, exact_version, resolve_version
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
 
 FOLDER = Path("/data")
 
 
-def spec(mode: Mode, version: str | None, security: Security = Security.PLAINTEXT) -> SandboxSpec:
+def spec(
+    mode: SandboxMode, version: str | None, security: SandboxSecurity = SandboxSecurity.PLAINTEXT
+) -> SandboxSpec:
     return SandboxSpec(mode, FOLDER, 1, 2, kafka_version=version, security=security)
 
 
@@ -34,41 +36,48 @@ def test_an_unknown_version_is_refused_with_those_there_are(asked: str) -> None:
 
 
 def test_without_a_version_it_is_the_newest_of_the_mode() -> None:
-    assert {mode: version_of(spec(mode, None)) for mode in Mode} == dict(NEWEST)
+    assert {mode: resolve_version(spec(mode, None)) for mode in SandboxMode} == dict(NEWEST)
     assert {
-        mode: [version for version, modes in VERSIONS.items() if mode in modes][-1] for mode in Mode
+        mode: [version for version, modes in VERSIONS.items() if mode in modes][-1] for mode in SandboxMode
     } == NEWEST
 
 
 @pytest.mark.parametrize(
     ("mode", "version", "said"),
     [
-        (Mode.KRAFT, "2.4", "cannot run Kafka 2\\.4\\.1 with KRaft; choose one of 3\\.3\\.2, .*, 4\\.4\\.0$"),
-        (Mode.KRAFT, "2.8", "cannot run Kafka 2\\.8\\.2 with KRaft"),
         (
-            Mode.ZOOKEEPER,
+            SandboxMode.KRAFT,
+            "2.4",
+            "cannot run Kafka 2\\.4\\.1 with KRaft; choose one of 3\\.3\\.2, .*, 4\\.4\\.0$",
+        ),
+        (SandboxMode.KRAFT, "2.8", "cannot run Kafka 2\\.8\\.2 with KRaft"),
+        (
+            SandboxMode.ZOOKEEPER,
             "4.0",
             "cannot run Kafka 4\\.0\\.1 with ZooKeeper; choose one of 2\\.4\\.1, .*, 3\\.9\\.2$",
         ),
     ],
 )
-def test_a_mode_that_a_version_does_not_have_is_refused(mode: Mode, version: str, said: str) -> None:
+def test_a_mode_that_a_version_does_not_have_is_refused(mode: SandboxMode, version: str, said: str) -> None:
     with pytest.raises(SandboxError, match=said):
-        version_of(spec(mode, version))
+        resolve_version(spec(mode, version))
 
 
 @pytest.mark.parametrize(
-    ("mode", "version", "oldest"), [(Mode.ZOOKEEPER, "2.8", r"3\.3"), (Mode.KRAFT, "3.3", r"3\.5")]
+    ("mode", "version", "oldest"),
+    [(SandboxMode.ZOOKEEPER, "2.8", r"3\.3"), (SandboxMode.KRAFT, "3.3", r"3\.5")],
 )
-def test_a_version_without_what_security_needs_is_refused(mode: Mode, version: str, oldest: str) -> None:
+def test_a_version_without_what_security_needs_is_refused(
+    mode: SandboxMode, version: str, oldest: str
+) -> None:
     with pytest.raises(SandboxError, match=f"--security requires Kafka {oldest} or newer"):
-        version_of(spec(mode, version, Security.ALL))
+        resolve_version(spec(mode, version, SandboxSecurity.ALL))
 
 
 def test_nodes_before_3_9_name_every_controller() -> None:
     told = {}
     for version in ("3.6", "3.9"):
-        state = new_state(spec(Mode.KRAFT, version), range(20_000, 20_003))
+        state = new_state(spec(SandboxMode.KRAFT, version), range(20_000, 20_003))
         text = server_properties(FOLDER, state, state.nodes[0])
         told[version] = [line for line in text.splitlines() if line.startswith("controller.quorum.")]
     assert "controller.quorum.voters=101@127.0.0.1:20001,102@127.0.0.1:20002" in told["3.6"]

@@ -12,16 +12,16 @@ import pytest
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.layout import new_state, ports_needed
 from ktui.adapters.sandbox.nodes.processes import identify
-from ktui.adapters.sandbox.spec import Mode, NodeState, SandboxSpec
-from ktui.adapters.sandbox.state import STATE_FILE, Process, SandboxState, load_state, save_state
-from ktui.adapters.sandbox.status import status_of
+from ktui.adapters.sandbox.spec import NodeState, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.state import STATE_FILE, ProcessIdentity, SandboxState, load_state, save_state
+from ktui.adapters.sandbox.status import inspect_sandbox
 
-GONE = Process(pid=2**22 + 1, started="never")
+GONE = ProcessIdentity(pid=2**22 + 1, started="never")
 
 
 @pytest.fixture
 def state(tmp_path: Path) -> SandboxState:
-    spec = SandboxSpec(Mode.KRAFT, tmp_path, brokers=2, controllers=1, properties={"a.b": "c"})
+    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path, brokers=2, controllers=1, properties={"a.b": "c"})
     return new_state(spec, range(20_000, 20_000 + ports_needed(spec)))
 
 
@@ -38,7 +38,7 @@ def test_what_was_saved_is_loaded(tmp_path: Path, state: SandboxState) -> None:
 def test_the_spec_is_remembered(tmp_path: Path, state: SandboxState) -> None:
     spec = state.spec(tmp_path)
     assert (spec.mode, spec.brokers, spec.controllers, dict(spec.properties)) == (
-        Mode.KRAFT,
+        SandboxMode.KRAFT,
         2,
         1,
         {"a.b": "c"},
@@ -53,12 +53,12 @@ def test_a_file_from_before_versions_could_be_asked_for_opens(tmp_path: Path, st
     for mode, version in (("kraft", "4.4.0"), ("zookeeper", "3.9.2")):
         path.write_text(json.dumps(raw | {"mode": mode}))
         loaded = load_state(tmp_path)
-        assert loaded == replace(state, mode=Mode(mode), kafka_version=version)
+        assert loaded == replace(state, mode=SandboxMode(mode), kafka_version=version)
 
 
 def test_an_empty_folder_has_no_sandbox(tmp_path: Path) -> None:
     assert load_state(tmp_path) is None
-    assert status_of(tmp_path, Mode.KRAFT, None).nodes == ()
+    assert inspect_sandbox(tmp_path, SandboxMode.KRAFT, None).nodes == ()
 
 
 @pytest.mark.parametrize("text", ["", "{", "[]", "{}", '{"format": 99}', '{"format": 1, "mode": "paper"}'])
@@ -71,7 +71,7 @@ def test_a_file_of_another_kind_is_one_sentence(tmp_path: Path, text: str) -> No
 def test_states_of_nodes_come_from_their_processes(tmp_path: Path, state: SandboxState) -> None:
     running = replace(state.nodes[0], process=identify(os.getpid()), is_wanted=True)
     killed = replace(state.nodes[1], process=GONE, is_wanted=True)
-    status = status_of(tmp_path, Mode.KRAFT, state.with_node(running).with_node(killed))
+    status = inspect_sandbox(tmp_path, SandboxMode.KRAFT, state.with_node(running).with_node(killed))
     assert [node.state for node in status.nodes] == [NodeState.RUNNING, NodeState.KILLED, NodeState.STOPPED]
     assert [node.pid for node in status.nodes] == [os.getpid(), None, None]
     assert status.bootstrap_servers == "127.0.0.1:20000,127.0.0.1:20001"
@@ -84,7 +84,7 @@ def test_states_of_nodes_come_from_their_processes(tmp_path: Path, state: Sandbo
 def test_what_outlived_its_owner_is_orphaned(tmp_path: Path, state: SandboxState) -> None:
     me = identify(os.getpid())
     running = state.with_node(replace(state.nodes[0], process=me, is_wanted=True))
-    assert status_of(tmp_path, Mode.KRAFT, replace(running, owner=GONE)).is_orphaned
-    assert not status_of(tmp_path, Mode.KRAFT, replace(running, owner=me)).is_orphaned
-    assert not status_of(tmp_path, Mode.KRAFT, running).is_orphaned
-    assert not status_of(tmp_path, Mode.KRAFT, replace(state, owner=GONE)).is_orphaned
+    assert inspect_sandbox(tmp_path, SandboxMode.KRAFT, replace(running, owner=GONE)).is_orphaned
+    assert not inspect_sandbox(tmp_path, SandboxMode.KRAFT, replace(running, owner=me)).is_orphaned
+    assert not inspect_sandbox(tmp_path, SandboxMode.KRAFT, running).is_orphaned
+    assert not inspect_sandbox(tmp_path, SandboxMode.KRAFT, replace(state, owner=GONE)).is_orphaned

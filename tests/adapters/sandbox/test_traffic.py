@@ -17,9 +17,9 @@ from tests.support.patience import PATIENCE_S
 def test_one_topic_that_cannot_be_written_holds_up_no_other(monkeypatch: pytest.MonkeyPatch) -> None:
     tries: Counter[str] = Counter()
     went_on = threading.Event()
-    held_up = traffic.WRITTEN[0].topic
+    held_up = traffic.ACTIVE_TOPICS[0].topic
 
-    async def write(_: str, stream: traffic.Stream, **options: Any) -> None:
+    async def write(_: str, stream: traffic.SampleTopic, **options: Any) -> None:
         tries[stream.topic] += 1
         if stream.topic == held_up and tries[held_up] < 3:
             raise KafkaError("the broker is gone")
@@ -33,14 +33,16 @@ def test_one_topic_that_cannot_be_written_holds_up_no_other(monkeypatch: pytest.
     async def be_there(*_: Any) -> None:
         pass
 
-    monkeypatch.setattr(traffic, "write", write)
-    monkeypatch.setattr(traffic, "keep_reading", wait)
+    monkeypatch.setattr(traffic, "produce_samples", write)
+    monkeypatch.setattr(traffic, "consume_forever", wait)
     monkeypatch.setattr(traffic, "_create_topics", be_there)
     monkeypatch.setattr(traffic, "_RETRY_S", 0.0)
     flow = traffic.Traffic("127.0.0.1:1", 3)
     flow.start()
     try:
         assert went_on.wait(PATIENCE_S)
-        assert tries == {stream.topic: 3 if stream.topic == held_up else 1 for stream in traffic.WRITTEN}
+        assert tries == {
+            stream.topic: 3 if stream.topic == held_up else 1 for stream in traffic.ACTIVE_TOPICS
+        }
     finally:
         flow.stop()

@@ -16,8 +16,8 @@ def test_the_systems_authorities_count_unless_others_were_named(
     paths = ssl.get_default_verify_paths()._replace(cafile=str(bundle))
     monkeypatch.setattr(jars.ssl, "get_default_verify_paths", lambda: paths)
     plain: dict[str, str] = {}
-    jars.trust_what_the_system_trusts(plain)
+    jars.use_system_ca_bundle(plain)
     assert plain == {"REQUESTS_CA_BUNDLE": str(bundle)}
     told = {"REQUESTS_CA_BUNDLE": "mine.pem"}
-    jars.trust_what_the_system_trusts(told)
+    jars.use_system_ca_bundle(told)
     assert told == {"REQUESTS_CA_BUNDLE": "mine.pem"}

@@ -8,7 +8,7 @@ from uuid import UUID
 
 import pytest
 
-from ktui.adapters.schemas.book import PERIOD_S, ShownSubjects, SubjectCache
+from ktui.adapters.schemas.book import REFRESH_INTERVAL_S, ShownSubjects, SubjectCache
 from ktui.adapters.schemas.subjects import SubjectRegistry, SubjectVersion
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.schemas.living_registry import CONFLUENT_5_4, CONFLUENT_7, LivingRegistry
@@ -39,7 +39,7 @@ async def test_a_question_without_an_answer_takes_nothing_away() -> None:
         book, page = reader.book, SubjectVersion("a", 1)
         subject = book.subjects["a"]
         assert book.pages[page].text.startswith("{")
-        now[0] = PERIOD_S
+        now[0] = REFRESH_INTERVAL_S
         stub.answers = dict.fromkeys(stub.answers, 500)
         await reader.look(ShownSubjects(["a"], "a"))
         assert (book.subjects["a"], set(book.pages)) == (subject, {page})

@@ -8,10 +8,10 @@ from typing import Any
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.records.decoding.registry_client import Declined
-from ktui.adapters.schemas.avro_reading import obstacles
-from ktui.adapters.schemas.check import Candidate, SchemaCheck, check
-from ktui.adapters.schemas.references import read_uses
+from ktui.adapters.records.decoding.registry_client import RegistryRejectedError
+from ktui.adapters.schemas.avro_reading import find_incompatibilities
+from ktui.adapters.schemas.check import CandidateSchema, SchemaCheck, check_compatibility
+from ktui.adapters.schemas.references import parse_references
 from ktui.adapters.schemas.subjects import SchemaReference, SubjectRegistry
 from tests.adapters.records.decoding.stub_registry import (
     APICURIO,
@@ -42,7 +42,7 @@ def record(*fields: object) -> dict[str, Any]:
 
 def asked(stub: StubRegistry, schema: object) -> SchemaCheck:
     text = schema if isinstance(schema, str) else json.dumps(schema)
-    return check(SubjectRegistry(stub.url, 5), "orders-value", Candidate(text, "AVRO"))
+    return check_compatibility(SubjectRegistry(stub.url, 5), "orders-value", CandidateSchema(text, "AVRO"))
 
 
 @pytest.mark.parametrize(
@@ -110,7 +110,7 @@ def test_a_new_subject_has_nothing_to_break() -> None:
         with pytest.raises(ConfigError, match=r"(?i)is not valid Avro"):
             asked(stub, "{")
         stub.answers["/compatibility/subjects/orders-value/versions/latest"] = 422
-        with pytest.raises(Declined, match="HTTP 422"):
+        with pytest.raises(RegistryRejectedError, match="HTTP 422"):
             asked(stub, record())
 
 
@@ -119,9 +119,14 @@ def test_a_registry_that_takes_anything_is_not_believed() -> None:
         server.add("orders-value", record())
         registry = SubjectRegistry(server.url, 5)
         for subject in ("orders-value", "new-value"):
-            assert check(registry, subject, Candidate(json.dumps(record()), "AVRO")).reason is None
+            assert (
+                check_compatibility(registry, subject, CandidateSchema(json.dumps(record()), "AVRO")).reason
+                is None
+            )
             with pytest.raises(ConfigError, match=r"(?i)is not valid Avro"):
-                check(registry, subject, Candidate('{"type": "recrod", "name": "Order"}', "AVRO"))
+                check_compatibility(
+                    registry, subject, CandidateSchema('{"type": "recrod", "name": "Order"}', "AVRO")
+                )
 
 
 def test_what_a_schema_refers_to_may_be_in_the_way() -> None:
@@ -134,8 +139,8 @@ def test_what_a_schema_refers_to_may_be_in_the_way() -> None:
         server.add("orders-value", order, "AVRO", ("shop.Item", "item", 1))
         server.incompatible.add(json.dumps(order))
         registry = SubjectRegistry(server.url, 5)
-        uses = read_uses(registry, ["shop.Item=item"])
-        found = check(registry, "orders-value", Candidate(json.dumps(order), uses=uses))
+        uses = parse_references(registry, ["shop.Item=item"])
+        found = check_compatibility(registry, "orders-value", CandidateSchema(json.dumps(order), uses=uses))
         assert found == SchemaCheck("BACKWARD", (1,), 1, "first.size is new and has no default")
 
 
@@ -145,15 +150,15 @@ def test_references_as_they_are_typed() -> None:
         server.add("item", '"long"')
         registry = SubjectRegistry(server.url, 5)
         typed = ["shop.Item=item", "shared/item.proto=item:1", "http://shop/item?v=1=:.eu:item:3"]
-        assert read_uses(registry, typed) == (
+        assert parse_references(registry, typed) == (
             SchemaReference("shop.Item", "item", 2),
             SchemaReference("shared/item.proto", "item", 1),
             SchemaReference("http://shop/item?v=1", ":.eu:item", 3),
         )
-        assert read_uses(registry, []) is None
+        assert parse_references(registry, []) is None
         for wrong in ("item", "=item", "shop.Item="):
             with pytest.raises(ConfigError, match="is not a valid reference; expected NAME=SUBJECT"):
-                read_uses(registry, [wrong])
+                parse_references(registry, [wrong])
 
 
 def test_other_kinds_say_what_the_registry_says_or_what_differs() -> None:
@@ -195,4 +200,6 @@ def test_what_avro_reads() -> None:
         ({**narrow, "name": "F"}, narrow, [("", "type")]),
         ([node, {**number, "name": "B"}], [node, {**text, "name": "B"}], [("(B).sum", "type")]),
     ]
-    assert [list(obstacles(reader, writer)) for reader, writer, _ in pairs] == [found for *_, found in pairs]
+    assert [list(find_incompatibilities(reader, writer)) for reader, writer, _ in pairs] == [
+        found for *_, found in pairs
+    ]

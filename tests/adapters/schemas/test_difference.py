@@ -9,14 +9,14 @@ from base64 import b64encode
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.records.decoding.proto_text import descriptor_of
-from ktui.adapters.schemas.difference import differences, fields_of, version_fields
-from ktui.adapters.schemas.subjects import SchemaReference, Version
+from ktui.adapters.records.decoding.proto_text import parse_proto
+from ktui.adapters.schemas.difference import diff_fields, parse_schema_fields, version_fields
+from ktui.adapters.schemas.subjects import SchemaReference, SchemaVersion
 
 
 def changes(kind: str, old: object, new: object) -> list[str]:
     texts = [schema if isinstance(schema, str) else json.dumps(schema) for schema in (old, new)]
-    return list(map(str, differences(*(fields_of(kind, text) for text in texts))))
+    return list(map(str, diff_fields(*(parse_schema_fields(kind, text) for text in texts))))
 
 
 def record(*fields: object) -> object:
@@ -99,10 +99,10 @@ def test_protobuf() -> None:
 
 def test_what_it_refers_to_is_compared_too() -> None:
     old, new = (
-        Version("order", number, None, "AVRO", '"Item"', (SchemaReference("Item", "item", number),))
+        SchemaVersion("order", number, None, "AVRO", '"Item"', (SchemaReference("Item", "item", number),))
         for number in (1, 2)
     )
-    found = differences(version_fields(old), version_fields(new))
+    found = diff_fields(version_fields(old), version_fields(new))
     assert list(map(str, found)) == ["~ reference Item: item version 1 → item version 2"]
 
 
@@ -118,7 +118,7 @@ def test_what_it_refers_to_is_compared_too() -> None:
 )
 def test_what_is_no_schema(kind: str, text: str, told: str) -> None:
     with pytest.raises(ConfigError, match=re.escape(told)):
-        fields_of(kind, text)
+        parse_schema_fields(kind, text)
 
 
 def test_avro_with_comments() -> None:
@@ -142,9 +142,9 @@ message Order {
     NEW = 0;
   }
 }"""
-    kept = b64encode(descriptor_of(text).SerializeToString()).decode()
+    kept = b64encode(parse_proto(text).SerializeToString()).decode()
     assert changes("PROTOBUF", kept, text.replace("bool", "int32")) == [
         "~ Order.cash: bool = 5 in oneof paid → int32 = 5 in oneof paid"
     ]
-    assert Version("orders-value", 1, 1, "PROTOBUF", kept).formatted_text.partition("\n")[2] == text
-    assert Version("orders-value", 1, 1, "PROTOBUF", "none").formatted_text == "none"
+    assert SchemaVersion("orders-value", 1, 1, "PROTOBUF", kept).formatted_text.partition("\n")[2] == text
+    assert SchemaVersion("orders-value", 1, 1, "PROTOBUF", "none").formatted_text == "none"

@@ -11,7 +11,7 @@ from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError
 from ktui.adapters.stopping import ask
 from ktui.adapters.stopping.ask import StopCheck
-from ktui.adapters.stopping.model import Judgement, ReasonKind, Unseen
+from ktui.adapters.stopping.model import MissingEvidence, ReasonKind, StopAssessment
 from tests.adapters.client.requests.metadata.answers import P, T, topic
 from tests.adapters.stopping.living_brokers import LivingBrokers
 from tests.tui.builders import broker, kraft
@@ -23,7 +23,7 @@ SHORT = (T("orders", (P(0), P(1, isr=(1, 2)))),)
 
 @pytest.fixture(autouse=True)
 def _at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(ask, "LOOK_AGAIN_S", 0)
+    monkeypatch.setattr(ask, "RECHECK_DELAY_S", 0)
 
 
 def snapshot() -> ClusterSnapshot:
@@ -35,7 +35,7 @@ def check(brokers: LivingBrokers, *nodes: int, known: ClusterSnapshot | None = N
     return StopCheck(brokers.pool, lambda: held, nodes or None, timeout_s=5)
 
 
-def blocks(judgement: Judgement, node: int = 1) -> list[tuple[ReasonKind, tuple[int, ...]]]:
+def blocks(judgement: StopAssessment, node: int = 1) -> list[tuple[ReasonKind, tuple[int, ...]]]:
     verdict = judgement.verdict_for(node)
     assert verdict is not None
     return [(reason.kind, reason.waits_for) for reason in verdict.blocks]
@@ -100,7 +100,7 @@ async def test_a_quorum_that_does_not_answer_is_not_known() -> None:
     brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
     verdict = (await check(brokers).check()).verdict_for(1)
     assert verdict is not None
-    assert [reason.unseen for reason in verdict.blocks] == [Unseen.CONTROLLERS]
+    assert [reason.unseen for reason in verdict.blocks] == [MissingEvidence.CONTROLLERS]
 
 
 async def test_who_may_not_ask_for_the_quorum_takes_what_is_known() -> None:
@@ -114,10 +114,10 @@ async def test_a_no_says_how_long_it_takes_at_this_pace(monkeypatch: pytest.Monk
     left = iter((900, 600))
     now = iter((100.0, 110.0))
 
-    async def measured(*_: object) -> ask.Gaps:
-        return ask.Gaps(next(now), {("orders", 1, 3): next(left)})
+    async def measured(*_: object) -> ask.ReplicaGaps:
+        return ask.ReplicaGaps(next(now), {("orders", 1, 3): next(left)})
 
-    monkeypatch.setattr(ask, "measure", measured)
+    monkeypatch.setattr(ask, "measure_replica_gaps", measured)
     verdict = (await check(brokers).check()).verdict_for(1)
     assert verdict is not None
     assert [reason.ready_in_s for reason in verdict.blocks] == [20.0]
@@ -162,5 +162,5 @@ async def test_a_yes_from_before_a_failure_or_of_long_ago_confirms_nothing(
         await asking.check()
     brokers.topics = well
     assert await looks_taken(asking, brokers) == 2
-    monkeypatch.setattr(ask, "TOO_OLD_S", -1)
+    monkeypatch.setattr(ask, "MAX_CHECK_AGE_S", -1)
     assert await looks_taken(asking, brokers) == 2

@@ -7,17 +7,11 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.model import (
-    AskedController,
-    BrokerState,
-    ClusterSnapshot,
-    Quorum,
-    QuorumReplica,
-)
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ControllerProbe, Quorum, QuorumReplica
 from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.topics import Topic, TopicSettings
-from ktui.adapters.stopping.judge import as_one, judge
-from ktui.adapters.stopping.model import Reason, ReasonKind, Role, Unseen, Verdict
+from ktui.adapters.stopping.judge import assess_stop, combine_verdicts
+from ktui.adapters.stopping.model import MissingEvidence, NodeRole, ReasonKind, StopVerdict, UnsafeReason
 from tests.tui.builders import broker, kraft, partition, topic, zookeeper
 
 YES = ("yes",)
@@ -35,13 +29,13 @@ def orders(
     return topic("orders", [partition(0, replicas, isr)], settings=settings, **fields)
 
 
-def verdict(snapshot: ClusterSnapshot, node: int = 1, **asked: int | Sequence[int]) -> Verdict:
-    found = judge(snapshot, **asked).verdict_for(node)  # type: ignore[arg-type]
+def verdict(snapshot: ClusterSnapshot, node: int = 1, **asked: int | Sequence[int]) -> StopVerdict:
+    found = assess_stop(snapshot, **asked).verdict_for(node)  # type: ignore[arg-type]
     assert found is not None
     return found
 
 
-def said(found: Verdict) -> tuple[str, ...]:
+def said(found: StopVerdict) -> tuple[str, ...]:
     """`block offline 2`: what speaks against it, and for whom it waits."""
     told = [("block", reason) for reason in found.blocks] + [("warning", reason) for reason in found.warnings]
     return tuple(" ".join((how, reason.kind, *map(str, reason.waits_for))) for how, reason in told) or YES
@@ -101,12 +95,12 @@ def test_brokers_before_kafka_3_7_never_take_writes_where_the_minimum_is_above_t
 
 def test_several_are_judged_together() -> None:
     snapshot = kraft([orders((1, 2, 3), (1, 2, 3), 2), topic("other", [partition(0, (3,))])])
-    together = judge(snapshot, (1, 2))
+    together = assess_stop(snapshot, (1, 2))
     assert [said(each) for each in together.verdicts] == [("block refuses-writes",)] * 2
     assert not together.may_stop
     assert together.are_together
-    assert judge(snapshot, (1,)).may_stop
-    assert judge(snapshot).may_stop
+    assert assess_stop(snapshot, (1,)).may_stop
+    assert assess_stop(snapshot).may_stop
 
 
 def test_a_copy_counts_only_if_its_broker_answers_now() -> None:
@@ -114,7 +108,7 @@ def test_a_copy_counts_only_if_its_broker_answers_now() -> None:
     snapshot = kraft([orders((1, 2, 3), (1, 2, 3), 2)])
     found = verdict(snapshot, answering=(1, 2))
     assert said(found) == ("block refuses-writes 3", "block unknown 3")
-    assert [reason.unseen for reason in found.blocks] == [None, Unseen.BROKERS]
+    assert [reason.unseen for reason in found.blocks] == [None, MissingEvidence.BROKERS]
     gone = replace(snapshot, brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
     assert said(verdict(gone)) == ("block refuses-writes 3",)
 
@@ -140,7 +134,7 @@ def test_reasons_name_all_their_partitions() -> None:
     lacking = [partition(index, (1, 2, 3), (1, 2) if index % 2 else (1, 2, 3)) for index in range(6)]
     snapshot = kraft([topic("a", lacking), topic("b", lacking[:2]), topic("c", 3)])
     (block,) = verdict(snapshot).blocks
-    assert block == Reason(ReasonKind.REFUSES_WRITES, 4, (("a", (1, 3, 5)), ("b", (1,))), (3,))
+    assert block == UnsafeReason(ReasonKind.REFUSES_WRITES, 4, (("a", (1, 3, 5)), ("b", (1,))), (3,))
     assert list(block.partitions) == [("a", 1), ("a", 3), ("a", 5), ("b", 1)]
 
 
@@ -210,20 +204,20 @@ def test_a_controller_may_be_stopped_whatever_brokers_hide() -> None:
 
 
 def test_brokers_come_first_and_the_active_controller_is_marked() -> None:
-    verdicts = judge(kraft([])).verdicts
+    verdicts = assess_stop(kraft([])).verdicts
     assert [each.id for each in verdicts] == [1, 2, 3, 101, 102, 103]
     assert [each.id for each in verdicts if each.is_active] == [101]
-    assert {each.role for each in verdicts[3:]} == {Role.CONTROLLER}
+    assert {each.role for each in verdicts[3:]} == {NodeRole.CONTROLLER}
 
 
 def test_a_node_that_is_both_passes_both() -> None:
     quorum = Quorum(1, 7, 500, tuple(QuorumReplica(i, 500, 0, 9 * (i == 3)) for i in (1, 2, 3)), ())
     found = verdict(kraft([orders((1, 2), (1,), 1)], quorum=quorum))
-    assert (found.role, said(found)) == (Role.BOTH, ("block offline 2", "block no-majority 3"))
+    assert (found.role, said(found)) == (NodeRole.BOTH, ("block offline 2", "block no-majority 3"))
 
 
 def test_nothing_is_stopped_while_nobody_decides_who_leads() -> None:
-    silent = AskedController(102, "c:102", False)
+    silent = ControllerProbe(102, "c:102", False)
     snapshot = kraft([], quorum=None, controller=None, has_no_controller=True, controllers=(silent,))
     assert said(verdict(snapshot)) == ("block no-majority 102",)
 
@@ -236,21 +230,21 @@ def test_a_partition_that_is_offline_may_need_its_other_copies() -> None:
 
 def test_a_controller_of_which_nobody_tells_may_not_be_stopped() -> None:
     """So it is amid an election, right after the active one was restarted."""
-    found = judge(kraft([], quorum=None, controller=None), (102,))
+    found = assess_stop(kraft([], quorum=None, controller=None), (102,))
     assert not found.may_stop
     assert [(each.id, each.role, said(each)) for each in found.verdicts] == [
-        (102, Role.CONTROLLER, ("block unknown",))
+        (102, NodeRole.CONTROLLER, ("block unknown",))
     ]
 
 
 def test_that_no_controller_is_active_is_told_once() -> None:
-    asked = (AskedController(101, "c:101", True), AskedController(102, "c:102", False))
+    asked = (ControllerProbe(101, "c:101", True), ControllerProbe(102, "c:102", False))
     snapshot = kraft([], quorum=None, controller=None, has_no_controller=True, controllers=asked)
     assert said(verdict(snapshot, 101)) == ("block no-majority 102",)
 
 
 def test_controllers_behind_a_firewall_are_not_taken_for_stopped() -> None:
-    asked = tuple(AskedController(node, f"c:{node}", False) for node in (101, 102, 103))
+    asked = tuple(ControllerProbe(node, f"c:{node}", False) for node in (101, 102, 103))
     found = verdict(kraft([], quorum=None, controller=None, has_no_controller=True, controllers=asked), 102)
     assert (found.is_away, found.may_stop) == (False, False)
 
@@ -260,7 +254,7 @@ def test_a_verdict_counts_the_controllers_that_stay() -> None:
 
 
 def test_with_zookeeper_the_broker_that_is_controller_is_marked() -> None:
-    assert [each.id for each in judge(zookeeper([])).verdicts if each.is_active] == [2]
+    assert [each.id for each in assess_stop(zookeeper([])).verdicts if each.is_active] == [2]
 
 
 def test_nobody_is_waited_for_whose_return_would_spare_only_some_partitions() -> None:
@@ -272,5 +266,5 @@ def test_nobody_is_waited_for_whose_return_would_spare_only_some_partitions() ->
 def test_what_several_do_together_names_each_partition_once() -> None:
     rows = [partition(0, (1, 2, 3)), partition(1, (1, 3, 4), (1, 3)), partition(2, (2, 3, 4), (2, 3))]
     snapshot = kraft([topic("orders", rows)], brokers=tuple(map(broker, range(1, 5))))
-    (block,) = as_one(judge(snapshot, (1, 2))).blocks
-    assert block == Reason(ReasonKind.REFUSES_WRITES, 3, (("orders", (0, 1, 2)),))
+    (block,) = combine_verdicts(assess_stop(snapshot, (1, 2))).blocks
+    assert block == UnsafeReason(ReasonKind.REFUSES_WRITES, 3, (("orders", (0, 1, 2)),))

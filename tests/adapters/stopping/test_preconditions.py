@@ -13,12 +13,12 @@ from ktui.adapters.cluster.model import (
     BrokerState,
     ClusterSnapshot,
     Controller,
-    Fault,
     Mode,
     Quorum,
     QuorumReplica,
+    ReadFailure,
 )
-from ktui.adapters.stopping.judge import judge
+from ktui.adapters.stopping.judge import assess_stop
 from tests.adapters.stopping.test_judge import orders, said, verdict, voters
 from tests.tui.builders import NOW, broker, kraft, partition, topic, zookeeper
 
@@ -60,7 +60,7 @@ def test_each_role_has_its_own_preconditions() -> None:
 
 @pytest.mark.parametrize("snapshot", [zookeeper(HEALTHY), kraft(HEALTHY, mode=Mode.MIGRATING)])
 def test_no_stop_while_zookeeper_is_down(snapshot: ClusterSnapshot) -> None:
-    down = Fault(*NO_ZOOKEEPER, "connection refused", NOW, blocks=True)
+    down = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW, blocks=True)
     found = verdict(replace(snapshot, faults=(down,)))
     assert said(found) == ("block no-zookeeper",)
     assert found.answer == "no"
@@ -85,7 +85,7 @@ def test_no_stop_while_the_quorum_leader_has_lost_its_followers() -> None:
 def test_a_combined_node_that_recovers_its_logs_still_votes() -> None:
     found = verdict(combined(missing={2, 3}, dead={3}), 2)
     assert (found.is_away, said(found)) == (False, ("block no-majority 3",))
-    assert not judge(combined(missing={2}), (2, 3)).may_stop
+    assert not assess_stop(combined(missing={2}), (2, 3)).may_stop
 
 
 def test_a_combined_node_is_away_when_both_roles_are_down() -> None:
@@ -108,7 +108,7 @@ def test_no_stop_without_replica_lists() -> None:
 
 
 def test_reassignments_must_be_known_only_for_a_broker_with_an_out_of_sync_replica() -> None:
-    unread = Fault("reassignments", "cluster", "timed out", NOW)
+    unread = ReadFailure("reassignments", "cluster", "timed out", NOW)
     snapshot = kraft([orders((2, 3, 1), (2, 3), 1)], faults=(unread,))
     assert not verdict(snapshot).may_stop
     assert verdict(snapshot).unverified == ("reassignments",)

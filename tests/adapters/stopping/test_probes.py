@@ -16,10 +16,10 @@ from ktui.adapters.client.requests.metadata.missing import MissingNames
 from ktui.adapters.client.requests.topic_settings import TopicSettingsResponse
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, NotSupported
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, NotSupportedError
 from ktui.adapters.stopping import ask, probes
 from ktui.adapters.stopping.ask import StopCheck
-from ktui.adapters.stopping.model import Verdict
+from ktui.adapters.stopping.model import StopVerdict
 from tests.adapters.stopping.living_brokers import LivingBrokers
 from tests.adapters.stopping.test_ask import WELL, check, snapshot
 from tests.tui.builders import zookeeper
@@ -55,7 +55,7 @@ class Configs:
 @pytest.fixture(autouse=True)
 def configs(monkeypatch: pytest.MonkeyPatch) -> Configs:
     made = Configs()
-    monkeypatch.setattr(ask, "LOOK_AGAIN_S", 0)
+    monkeypatch.setattr(ask, "RECHECK_DELAY_S", 0)
     monkeypatch.setattr(probes, "fetch_topic_settings", made.of_topics)
     monkeypatch.setattr(probes, "api_versions", made.versions)
     return made
@@ -70,7 +70,7 @@ def on_zookeeper() -> ClusterSnapshot:
     return zookeeper(snapshot().topics)
 
 
-async def verdict_of(checking: StopCheck) -> Verdict:
+async def verdict_of(checking: StopCheck) -> StopVerdict:
     return (await checking.check()).verdicts[0]
 
 
@@ -94,7 +94,7 @@ async def test_a_topic_that_only_a_log_directory_names_blocks_the_stop(
     async def all_hidden(_: object, names: Sequence[str]) -> MissingNames:
         return MissingNames(hidden=list(names))
 
-    monkeypatch.setattr("ktui.adapters.polling.hidden_topics.missing_names", all_hidden)
+    monkeypatch.setattr("ktui.adapters.polling.hidden_topics.classify_missing_topics", all_hidden)
     brokers.bytes[2] = {"orders": {0: 1}, "payroll": {0: 1}}
     (block,) = (await verdict_of(check(brokers, 1))).blocks
     assert block.detail == "needs Describe on Topic for 1 more topic"
@@ -146,13 +146,13 @@ async def test_with_z_zookeeper_itself_is_read(
             raise NoResponseError("connection refused")
 
     source: Any = SimpleNamespace(registrations=read, last_error=lambda: error)
-    direct = probes.Probes(brokers.pool, source, timeout_s=5)
+    direct = probes.StopProbes(brokers.pool, source, timeout_s=5)
     found = await verdict_of(StopCheck(brokers.pool, on_zookeeper, (1,), timeout_s=5, probes=direct))
     assert (found.answer, configs.asked) == (answer, [])
 
 
 async def test_a_migration_is_noticed_without_z(brokers: LivingBrokers, configs: Configs) -> None:
-    configs.is_migrating, brokers.quorum_error = True, NotSupported("no DescribeQuorum")
+    configs.is_migrating, brokers.quorum_error = True, NotSupportedError("no DescribeQuorum")
     (block,) = (await verdict_of(check(brokers, 1, known=on_zookeeper()))).blocks
     assert "--bootstrap-controller" in str(block.detail)
 

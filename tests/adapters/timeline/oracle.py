@@ -7,11 +7,11 @@ from dataclasses import dataclass, field, replace
 from random import Random
 
 from ktui.adapters.cluster.events import TopicState
-from ktui.adapters.cluster.partitions import Partition, table_of
-from ktui.adapters.timeline.entries import Value
-from ktui.adapters.timeline.kinds import Kind
+from ktui.adapters.cluster.partitions import Partition, build_table
+from ktui.adapters.timeline.entries import EntryValue
+from ktui.adapters.timeline.kinds import EventKind
 
-Row = tuple[str, str, int | None, Value, Value]
+Row = tuple[str, str, int | None, EntryValue, EntryValue]
 """Kind, topic, partition, from, to."""
 
 
@@ -70,7 +70,7 @@ class MadeUp:
 
     def state(self, name: str) -> TopicState:
         topic_id, rows = self.topics[name]
-        return TopicState(name, topic_id, False, table_of(rows), moving=())
+        return TopicState(name, topic_id, False, build_table(rows), moving=())
 
 
 def differences(
@@ -79,28 +79,28 @@ def differences(
     """What a timeline must tell of two states that follow each other; an unclean election counts as a leader change."""
     for name in before.keys() | after.keys():
         if name not in after:
-            yield (Kind.TOPIC_DELETED, name, None, None, None)
+            yield (EventKind.TOPIC_DELETED, name, None, None, None)
         elif name not in before:
-            yield (Kind.TOPIC_CREATED, name, None, None, None)
+            yield (EventKind.TOPIC_CREATED, name, None, None, None)
         elif before[name][0] != after[name][0]:
-            yield (Kind.TOPIC_RECREATED, name, None, None, None)
+            yield (EventKind.TOPIC_RECREATED, name, None, None, None)
         else:
             yield from _of_partitions(name, before[name][1], after[name][1])
 
 
 def _of_partitions(name: str, before: list[Partition], after: list[Partition]) -> Iterator[Row]:
     if len(after) > len(before):
-        yield (Kind.PARTITIONS_ADDED, name, None, len(before), len(after))
+        yield (EventKind.PARTITIONS_ADDED, name, None, len(before), len(after))
     for was, now in zip(before, after, strict=False):
         if was.leader != now.leader:
-            kind = Kind.LEADER_LOST if now.leader < 0 else Kind.LEADER_MOVED
+            kind = EventKind.LEADER_LOST if now.leader < 0 else EventKind.LEADER_MOVED
             yield (kind, name, now.index, _broker(was.leader), _broker(now.leader))
         left, came = set(was.isr) - set(now.isr), set(now.isr) - set(was.isr)
         between = tuple(b for b in was.isr if b in now.isr)
         if left:
-            yield (Kind.ISR_SHRANK, name, now.index, was.isr, between if came else now.isr)
+            yield (EventKind.ISR_SHRANK, name, now.index, was.isr, between if came else now.isr)
         if came:
-            yield (Kind.ISR_EXPANDED, name, now.index, between if left else was.isr, now.isr)
+            yield (EventKind.ISR_EXPANDED, name, now.index, between if left else was.isr, now.isr)
 
 
 def _broker(broker: int) -> int | None:

@@ -15,11 +15,11 @@ from ktui.adapters.cluster.events import (
     TopicState,
 )
 from ktui.adapters.cluster.model import Broker, BrokerState, Mode
-from ktui.adapters.cluster.partitions import Partition, partitions, table_of
-from ktui.adapters.live.reducer import Reducer
-from ktui.adapters.timeline.entries import Entry, Part
-from ktui.adapters.timeline.kinds import Kind
-from ktui.adapters.timeline.story import Story
+from ktui.adapters.cluster.partitions import Partition, build_table, partitions
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.timeline.story import EventGroup
 from ktui.adapters.timeline.timeline import Timeline
 from tests.adapters.cluster.clusters import partition
 
@@ -33,12 +33,12 @@ class ScriptedCluster:
     def __init__(self, source: SourceName = POLL, mode: Mode = Mode.KRAFT) -> None:
         self.source = source
         self.now = START
-        self.told: list[Entry] = []
-        self.reducer = Reducer(timeline=Timeline(clock=lambda: self.now))
+        self.told: list[TimelineEntry] = []
+        self.reducer = TimelineReducer(timeline=Timeline(clock=lambda: self.now))
         self.reducer.timeline.listen(self._hear)
         self.reducer.apply([ClusterIdentified(self.stamp(), "id", mode)])
 
-    def _hear(self, part: Part) -> None:
+    def _hear(self, part: EntryBatch) -> None:
         self.told += [part.entry(index) for index in range(part.size)]
 
     def stamp(self, source: SourceName | None = None, batch: int | None = None) -> Stamp:
@@ -71,7 +71,7 @@ class ScriptedCluster:
         return TopicsReplaced(self.stamp(source), list(states), list(removed), is_complete, unclean)
 
     @property
-    def stories(self) -> tuple[Story, ...]:
+    def stories(self) -> tuple[EventGroup, ...]:
         return self.reducer.timeline.view.stories
 
     def lines(self) -> list[str]:
@@ -79,7 +79,7 @@ class ScriptedCluster:
         return [short(entry) for entry in self.told]
 
 
-def short(entry: Entry) -> str:
+def short(entry: TimelineEntry) -> str:
     words = [str(entry.kind)]
     if entry.broker is not None:
         words.append(str(entry.broker))
@@ -100,12 +100,12 @@ def topic(
     name: str, *rows: Partition, topic_id: bytes | None = None, moving: tuple[int, ...] | None = None
 ) -> TopicState:
     wanted = rows or (partition(0), partition(1, 2), partition(2, 3))
-    return TopicState(name, topic_id or name.encode().ljust(16, b"\0"), False, table_of(wanted), moving)
+    return TopicState(name, topic_id or name.encode().ljust(16, b"\0"), False, build_table(wanted), moving)
 
 
 def without(state: TopicState, broker: int) -> TopicState:
     """The topic after this broker was found to be away."""
-    return replace(state, table=table_of(_without(row, broker) for row in partitions(state.table)))
+    return replace(state, table=build_table(_without(row, broker) for row in partitions(state.table)))
 
 
 def _without(row: Partition, broker: int) -> Partition:
@@ -116,9 +116,9 @@ def _without(row: Partition, broker: int) -> Partition:
     return replace(row, isr=isr or row.isr, leader=leader, leader_epoch=row.leader_epoch + 1)
 
 
-def kinds(entries: Iterable[Entry]) -> list[Kind]:
+def kinds(entries: Iterable[TimelineEntry]) -> list[EventKind]:
     return [entry.kind for entry in entries]
 
 
-def counts(story: Story) -> Mapping[str, int]:
+def counts(story: EventGroup) -> Mapping[str, int]:
     return {str(kind): count for kind, count in story.counts.items()}

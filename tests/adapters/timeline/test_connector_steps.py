@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui.adapters.connectors.model import Connector, Task
-from ktui.tui.text.event_words import folded
+from ktui.adapters.connectors.model import Connector, ConnectorTask
+from ktui.tui.text.event_words import summarize_event_group
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic
 
 TRACE = "a.b.ConnectException: outer\nCaused by: a.b.LoginException: no bucket"
@@ -19,7 +19,8 @@ def sink(name: str, *tasks: str, state: str = "RUNNING", trace: str = TRACE) -> 
         state,
         "w",
         tuple(
-            Task(place, task, "w", trace if task == "FAILED" else None) for place, task in enumerate(tasks)
+            ConnectorTask(place, task, "w", trace if task == "FAILED" else None)
+            for place, task in enumerate(tasks)
         ),
         trace=trace if state == "FAILED" else None,
     )
@@ -36,7 +37,7 @@ class Watched(ScriptedCluster):
         self.now += 1
         self.reducer.timeline.connectors_changed(self.stamp(), connectors)
         self.reducer.settle()
-        return [folded(story) for story in self.stories]
+        return [summarize_event_group(story) for story in self.stories]
 
 
 def test_a_task_that_fails_and_runs_again_is_one_story() -> None:
@@ -71,9 +72,9 @@ def test_another_cluster_that_answers_later_has_not_just_failed() -> None:
     here, there = sink("a", "RUNNING"), replace(sink("b", "FAILED"), connect="http://there")
     scripted = Watched(here)
     assert scripted.see(here, there) == []
-    assert scripted.see(here, replace(there, tasks=(*there.tasks, Task(1, "FAILED", "w", OTHER)))) == [
-        "task 1 of b failed: no such table (DataException), ongoing"
-    ]
+    assert scripted.see(
+        here, replace(there, tasks=(*there.tasks, ConnectorTask(1, "FAILED", "w", OTHER)))
+    ) == ["task 1 of b failed: no such table (DataException), ongoing"]
 
 
 def test_many_that_fail_together_are_one_story_until_the_last_is_well() -> None:
@@ -92,7 +93,7 @@ def test_a_failure_later_is_a_story_of_its_own_and_another_cause_is_told() -> No
     scripted = Watched(sink("a", "RUNNING", "RUNNING"), sink("b", "RUNNING"))
     scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", "RUNNING"))
     scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", state="FAILED", trace=OTHER))
-    assert [folded(story) for story in scripted.stories] == [
+    assert [summarize_event_group(story) for story in scripted.stories] == [
         "task 0 of a failed: no bucket (LoginException), ongoing",
         "connector b failed: no such table (DataException), ongoing",
     ]

@@ -13,7 +13,7 @@ from ktui.adapters.cluster.events import (
     TopicState,
 )
 from ktui.adapters.cluster.model import BrokerState, Controller, Mode
-from ktui.adapters.cluster.partitions import partitions, table_of
+from ktui.adapters.cluster.partitions import build_table, partitions
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ZK, ScriptedCluster, counts, topic, up
 
@@ -86,7 +86,7 @@ def moved(state: TopicState, replicas: tuple[int, ...], isr: tuple[int, ...], mo
     rows = [
         replace(row, replicas=replicas, isr=isr) if row.index == 0 else row for row in partitions(state.table)
     ]
-    return replace(state, table=table_of(rows), moving=(0,) if moving else ())
+    return replace(state, table=build_table(rows), moving=(0,) if moving else ())
 
 
 @pytest.mark.parametrize("source", [LOG, ZK])

@@ -7,8 +7,8 @@ from math import inf
 
 import pytest
 
-from ktui.adapters.alerts.book import HEAL_S, SETTLE_S, AlertBook
-from ktui.adapters.alerts.causes import sightings
+from ktui.adapters.alerts.book import RESOLVE_AFTER_S, SETTLE_S, AlertTracker
+from ktui.adapters.alerts.causes import problem_sightings
 from ktui.adapters.cluster.elections import LeaderCandidates
 from ktui.adapters.cluster.events import (
     ClusterIdentified,
@@ -17,21 +17,21 @@ from ktui.adapters.cluster.events import (
     TopicState,
 )
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.cluster.problems.partitions import MOST_TOPICS
-from ktui.adapters.cluster.problems.unclean import UNATTENDED_S
-from ktui.adapters.cluster.reducer_memory import Memory
+from ktui.adapters.cluster.problems.partitions import MAX_LISTED_TOPICS
+from ktui.adapters.cluster.problems.unclean import UNATTENDED_RETENTION_S
+from ktui.adapters.cluster.reducer_memory import ReducerCheckpoint
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.live.reducer import Reducer
-from ktui.adapters.problems.book import ProblemsView
-from ktui.adapters.problems.limits import OwnLimits
-from ktui.adapters.problems.model import Kind, Problem
-from ktui.adapters.recordings.event_codec import read_event, write_event
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import Problem, ProblemKind
+from ktui.adapters.recordings.event_codec import decode_event, encode_event
 from ktui.adapters.recordings.plain import from_plain, to_plain
-from ktui.adapters.timeline.kinds import OF_LEADERS
-from ktui.tui.console.put_off import PutOff
-from ktui.tui.problems.words import effect_words, what
+from ktui.adapters.timeline.kinds import LEADER_KINDS
+from ktui.tui.console.put_off import SnoozedProblems
+from ktui.tui.problems.words import describe_effect, problem_title
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic
 from tests.adapters.timeline.test_details import one
@@ -57,15 +57,15 @@ def observe(cluster: ScriptedCluster, candidates: LeaderCandidates) -> None:
 
 
 def elections(cluster: ScriptedCluster) -> list[str]:
-    return [entry.kind for entry in cluster.told if entry.kind in OF_LEADERS and entry.after is not None]
+    return [entry.kind for entry in cluster.told if entry.kind in LEADER_KINDS and entry.after is not None]
 
 
-def unclean(view: ProblemsView) -> list[Problem]:
-    return [problem for problem in view.counted_problems if problem.kind is Kind.UNCLEAN_ELECTION]
+def unclean(view: ProblemsSnapshot) -> list[Problem]:
+    return [problem for problem in view.counted_problems if problem.kind is ProblemKind.UNCLEAN_ELECTION]
 
 
-def problems(cluster: ScriptedCluster, watch: ProblemWatch | None = None) -> ProblemsView:
-    return (watch or ProblemWatch()).check(cluster.reducer.snapshot, now=cluster.now)
+def problems(cluster: ScriptedCluster, watch: ProblemDetector | None = None) -> ProblemsSnapshot:
+    return (watch or ProblemDetector()).check(cluster.reducer.snapshot, now=cluster.now)
 
 
 def elect_uncleanly(cluster: ScriptedCluster, before: int, after: int, epoch: int) -> None:
@@ -143,13 +143,13 @@ def test_the_severity_of_an_election_that_the_controller_flags(
 
 
 def test_the_problem_outlasts_recovery_until_it_is_dismissed_and_returns_with_the_next_election() -> None:
-    cluster, watch, dismissed = led_by_2(), ProblemWatch(), PutOff()
+    cluster, watch, dismissed = led_by_2(), ProblemDetector(), SnoozedProblems()
     watch.unclean.keep_s = inf
     elect_uncleanly(cluster, 2, 3, 6)
     cluster.wait(30 * 86_400)
     (problem,) = unclean(dismissed.apply_to(problems(cluster, watch), "id"))
-    assert what(problem) == "unclean election on a"
-    assert effect_words(problem.effect) == "possible data loss in 1 partition"
+    assert problem_title(problem) == "unclean election on a"
+    assert describe_effect(problem.effect) == "possible data loss in 1 partition"
     dismissed.toggle(problem, cluster.now)
     assert not unclean(dismissed.apply_to(problems(cluster, watch), "id"))
     elect_uncleanly(cluster, 3, 1, 8)
@@ -157,19 +157,21 @@ def test_the_problem_outlasts_recovery_until_it_is_dismissed_and_returns_with_th
 
 
 def test_the_alert_fires_at_once_and_resolves_by_itself() -> None:
-    cluster, watch, book = led_by_2(), ProblemWatch(), AlertBook("c")
+    cluster, watch, book = led_by_2(), ProblemDetector(), AlertTracker("c")
 
     def news_after(seconds: float) -> list[tuple[str, bool]]:
         cluster.wait(seconds)
-        picture = ClusterPicture(cluster.reducer.snapshot, problems=problems(cluster, watch))
-        alerts = book.update(sightings(picture, lambda _: {}), lambda *_: True, cluster.now)
+        picture = ClusterState(cluster.reducer.snapshot, problems=problems(cluster, watch))
+        alerts = book.update(problem_sightings(picture, lambda _: {}), lambda *_: True, cluster.now)
         return [(alert.key, alert.ends_at is None) for alert in alerts]
 
     for before, after, epoch in ((2, 3, 6), (3, 1, 8)):
         elect_uncleanly(cluster, before, after, epoch)
         assert news_after(0) + news_after(SETTLE_S) == [("unclean-election:a", True)]
-        assert watch.changes_at < cluster.now + UNATTENDED_S
-        assert news_after(UNATTENDED_S) + news_after(HEAL_S) == [("unclean-election:a", False)]
+        assert watch.changes_at < cluster.now + UNATTENDED_RETENTION_S
+        assert news_after(UNATTENDED_RETENTION_S) + news_after(RESOLVE_AFTER_S) == [
+            ("unclean-election:a", False)
+        ]
 
 
 @pytest.mark.parametrize("how", ["deleted", "recreated", "another cluster"])
@@ -186,21 +188,21 @@ def test_the_problem_ends_with_its_topic(how: str) -> None:
 
 
 def test_many_topics_share_one_problem_without_the_ignored_ones() -> None:
-    names = [f"t{number}" for number in range(MOST_TOPICS + 3)]
-    cluster, watch = ScriptedCluster(), ProblemWatch()
-    watch.limits = OwnLimits(ignore=(f"unclean-election:{names[-1]}",))
+    names = [f"t{number}" for number in range(MAX_LISTED_TOPICS + 3)]
+    cluster, watch = ScriptedCluster(), ProblemDetector()
+    watch.limits = ProblemLimits(ignore=(f"unclean-election:{names[-1]}",))
     cluster.load(*(replace(one(-1, (2,), 5, -1), name=name) for name in names))
     cluster.tell(cluster.topics(*(replace(one(3, (3,), 6, -1), name=name) for name in names)))
     found = {problem.key: problem.effect.may_have_lost for problem in unclean(problems(cluster, watch))}
-    assert (len(found), found["unclean-election:*"]) == (MOST_TOPICS + 1, 2)
+    assert (len(found), found["unclean-election:*"]) == (MAX_LISTED_TOPICS + 1, 2)
 
 
 def test_a_replay_can_start_before_or_after_the_election() -> None:
     def resume(cluster: ScriptedCluster) -> None:
         memory, blobs = cluster.reducer.checkpoint(), list[bytes]()
-        events = [read_event(write_event(event, blobs), blobs) for event in memory.events]
-        stored = from_plain(to_plain(replace(memory, events=())), Memory)
-        cluster.reducer = Reducer.from_checkpoint(replace(stored, events=tuple(filter(None, events))))
+        events = [decode_event(encode_event(event, blobs), blobs) for event in memory.events]
+        stored = from_plain(to_plain(replace(memory, events=())), ReducerCheckpoint)
+        cluster.reducer = TimelineReducer.from_checkpoint(replace(stored, events=tuple(filter(None, events))))
 
     cluster = led_by_2()
     change(cluster, -1, (), 5)

@@ -8,19 +8,19 @@ from random import Random
 import pytest
 
 from ktui.adapters.cluster.events import SourceName
-from ktui.adapters.timeline.entries import Entry
-from ktui.adapters.timeline.kinds import AWAY, BACK, Kind
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
 from tests.adapters.timeline.oracle import MadeUp, Row, differences
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ZK, ScriptedCluster
 
-WITHOUT_VALUES = {Kind.TOPIC_CREATED, Kind.TOPIC_DELETED, Kind.TOPIC_RECREATED}
+WITHOUT_VALUES = {EventKind.TOPIC_CREATED, EventKind.TOPIC_DELETED, EventKind.TOPIC_RECREATED}
 
 
-def row(entry: Entry) -> Row:
+def row(entry: TimelineEntry) -> Row:
     assert entry.topic is not None
     if entry.kind in WITHOUT_VALUES:
         return (entry.kind, entry.topic, None, None, None)
-    kind = Kind.LEADER_MOVED if entry.kind is Kind.UNCLEAN_ELECTION else entry.kind
+    kind = EventKind.LEADER_MOVED if entry.kind is EventKind.UNCLEAN_ELECTION else entry.kind
     return (kind, entry.topic, entry.partition, entry.before, entry.after)
 
 
@@ -54,7 +54,7 @@ def _check_order(scripted: ScriptedCluster) -> None:
     assert [entry.seq for entry in scripted.told] == list(range(1, len(scripted.told) + 1))
     lost: set[tuple[object, object]] = set()
     for entry in scripted.told:
-        if entry.kind is Kind.LEADER_LOST:
+        if entry.kind is EventKind.LEADER_LOST:
             lost.add((entry.topic, entry.before))
         if entry.cause is None:
             continue
@@ -62,8 +62,8 @@ def _check_order(scripted: ScriptedCluster) -> None:
         assert entry.seq is not None
         assert entry.cause.seq < entry.seq
         assert (cause.kind, cause.broker) == (entry.cause.kind, entry.cause.broker)
-        assert cause.kind in AWAY | BACK
-        is_found = entry.kind is Kind.LEADER_MOVED and entry.before is None
+        assert cause.kind in BROKER_DOWN_KINDS | BROKER_UP_KINDS
+        is_found = entry.kind is EventKind.LEADER_MOVED and entry.before is None
         assert (
             entry.broker == cause.broker
             or cause.broker in _brokers_of(entry)
@@ -77,7 +77,7 @@ def _check_order(scripted: ScriptedCluster) -> None:
         assert sum(story.counts.values()) == story.size
 
 
-def _brokers_of(entry: Entry) -> set[object]:
+def _brokers_of(entry: TimelineEntry) -> set[object]:
     """Those that a change has to do with."""
     values = (entry.before, entry.after)
     return {b for value in values for b in (value if isinstance(value, tuple) else (value,))}

@@ -1,6 +1,6 @@
 from __future__ import annotations
 
-from ktui.adapters.live.reducer import Reducer
+from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.timeline.timeline import Timeline
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, counts, topic, without
@@ -10,7 +10,7 @@ LIMIT = 60_000
 
 def small_memory() -> ScriptedCluster:
     scripted = ScriptedCluster()
-    scripted.reducer = Reducer(timeline=Timeline(clock=lambda: scripted.now, limit_bytes=LIMIT))
+    scripted.reducer = TimelineReducer(timeline=Timeline(clock=lambda: scripted.now, limit_bytes=LIMIT))
     scripted.reducer.timeline.listen(scripted._hear)
     return scripted
 

@@ -8,16 +8,16 @@ import pytest
 
 from ktui.adapters.client.requests.describe_producers import ActiveProducer
 from ktui.adapters.client.requests.transactions import Transaction
-from ktui.adapters.transactions.verdict import CoordinatorView, TransactionStatus, judge_transaction
+from ktui.adapters.transactions.verdict import CoordinatorReport, TransactionStatus, judge_transaction
 
 HERE, ELSEWHERE = ("orders", 0), ("orders", 1)
 PRODUCER = ActiveProducer(7, 2, 0, 1_000, 12)
-NO_SUCH_PRODUCER = CoordinatorView({}, None, None)
+NO_SUCH_PRODUCER = CoordinatorReport({}, None, None)
 
 
-def view(state: str, *partitions: tuple[str, int], epoch: int = 2) -> CoordinatorView:
+def view(state: str, *partitions: tuple[str, int], epoch: int = 2) -> CoordinatorReport:
     transaction = Transaction("payer", 7, epoch, state, 60.0, 1.0, frozenset(partitions))
-    return CoordinatorView({7: transaction}, incomplete_reason=None)
+    return CoordinatorReport({7: transaction}, incomplete_reason=None)
 
 
 @pytest.mark.parametrize(
@@ -38,10 +38,10 @@ def view(state: str, *partitions: tuple[str, int], epoch: int = 2) -> Coordinato
         (replace(view("Empty"), incomplete_reason="a coordinator is down"), "unknown"),
         (replace(NO_SUCH_PRODUCER, incomplete_reason="a coordinator is down"), "unknown"),
         (replace(NO_SUCH_PRODUCER, hidden_reason="ACLs hide some IDs"), "unknown"),
-        (CoordinatorView(), "unknown"),
+        (CoordinatorReport(), "unknown"),
     ],
 )
-def test_verdict(coordinators: CoordinatorView, status: str) -> None:
+def test_verdict(coordinators: CoordinatorReport, status: str) -> None:
     verdict = judge_transaction(HERE, PRODUCER, coordinators, is_still_open=True)
     assert verdict.status == status
     assert (verdict.reason is not None) == (status == "unknown")

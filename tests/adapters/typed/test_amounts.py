@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.typed.durations import duration_ms
-from ktui.adapters.typed.sizes import size_bytes
+from ktui.adapters.typed.durations import parse_duration_ms
+from ktui.adapters.typed.sizes import parse_size_bytes
 
 
 @pytest.mark.parametrize(
@@ -20,19 +20,19 @@ from ktui.adapters.typed.sizes import size_bytes
     ],
 )
 def test_durations(text: str, milliseconds: int) -> None:
-    assert duration_ms(text) == milliseconds
+    assert parse_duration_ms(text) == milliseconds
 
 
 @pytest.mark.parametrize("text", ["6M", "6 M", "1d 6M", "6 months", "6mo"])
 def test_a_month_is_not_a_minute(text: str) -> None:
     with pytest.raises(ValueError, match="use 5m for five minutes, or 30d for a month"):
-        duration_ms(text)
+        parse_duration_ms(text)
 
 
 @pytest.mark.parametrize("text", ["", "7", "d", "7x", "7 d x", "-7d", "1d6", "\N{ARABIC-INDIC DIGIT SEVEN}d"])
 def test_no_durations(text: str) -> None:
     with pytest.raises(ValueError, match="such as 7d, 36h, 90m, 10s, 500ms"):
-        duration_ms(text)
+        parse_duration_ms(text)
 
 
 @pytest.mark.parametrize(
@@ -49,17 +49,17 @@ def test_no_durations(text: str) -> None:
     ],
 )
 def test_sizes(text: str, size: int) -> None:
-    assert size_bytes(text) == size
+    assert parse_size_bytes(text) == size
 
 
 @pytest.mark.parametrize("text", ["", "M", "-5M", "5X", "5 M 3", "1,000", "1iB"])
 def test_no_sizes(text: str) -> None:
     with pytest.raises(ValueError, match="expected a size such as 500M, 2G, 1 GiB, or a number of bytes"):
-        size_bytes(text)
+        parse_size_bytes(text)
 
 
 @pytest.mark.parametrize("text", ["500.000", "1.5 bytes"])
 def test_a_byte_has_no_parts(text: str) -> None:
     """Half a million, where a point stands between thousands."""
     with pytest.raises(ValueError, match="a whole number of bytes or add a unit"):
-        size_bytes(text)
+        parse_size_bytes(text)

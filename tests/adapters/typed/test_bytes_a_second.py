@@ -2,9 +2,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.typed.fields import Now, bytes_a_second
+from ktui.adapters.typed.fields import FieldTimeContext, parse_byte_rate
 
-NOW = Now(lambda: 0)
+NOW = FieldTimeContext(lambda: 0)
 
 
 @pytest.mark.parametrize(
@@ -12,10 +12,10 @@ NOW = Now(lambda: 0)
     [("1000", 1000), ("500k", 500_000), ("20M", 20_000_000), ("1g", 10**9)],
 )
 def test_amounts(text: str, value: int) -> None:
-    assert bytes_a_second(text, NOW) == value
+    assert parse_byte_rate(text, NOW) == value
 
 
 @pytest.mark.parametrize("text", ["0", "-1", "x", "M", "1kk", "²"])
 def test_what_is_not_an_amount(text: str) -> None:
     with pytest.raises(ValueError, match="expected bytes per second"):
-        bytes_a_second(text, NOW)
+        parse_byte_rate(text, NOW)

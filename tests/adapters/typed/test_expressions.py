@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from ktui.adapters.typed.expressions import TakesTooLong, is_found
+from ktui.adapters.typed.expressions import RegexTimeoutError, safe_search
 
 
 @pytest.mark.parametrize(
@@ -13,8 +13,8 @@ from ktui.adapters.typed.expressions import TakesTooLong, is_found
     [("(a|aa)+$", "a" * 30_000 + "b"), ("(.*a){12}b", "a" * 3_000), ("(?:x+x+)+y", "x" * 30_000)],
 )
 def test_a_search_without_end_ends(expression: str, text: str) -> None:
-    with pytest.raises(TakesTooLong, match="is too slow on a text of"):
-        is_found(re.compile(expression), text)
+    with pytest.raises(RegexTimeoutError, match="is too slow on a text of"):
+        safe_search(re.compile(expression), text)
 
 
 @pytest.mark.parametrize(
@@ -30,13 +30,13 @@ def test_a_search_without_end_ends(expression: str, text: str) -> None:
     ],
 )
 def test_what_python_would_try_for_ever_is_answered(expression: str, text: str) -> None:
-    assert not is_found(re.compile(expression), text)
+    assert not safe_search(re.compile(expression), text)
 
 
 def test_a_text_of_any_length_is_looked_through_for_what_has_one_way_to_fit() -> None:
     text = "x" * 200_000 + " failed"
-    assert is_found(re.compile("(?i).*FAILED.*"), text)
-    assert not is_found(re.compile(".*refused"), text)
+    assert safe_search(re.compile("(?i).*FAILED.*"), text)
+    assert not safe_search(re.compile(".*refused"), text)
 
 
 def test_all_that_ends_is_found_as_python_finds_it() -> None:
@@ -49,7 +49,7 @@ def test_all_that_ends_is_found_as_python_finds_it() -> None:
         for _ in range(300):
             expression = re.compile(flags + "".join(chosen.choices(pieces, k=chosen.randint(1, 5))))
             text = "".join(chosen.choices("abcABC.ü \n\udc80", k=chosen.randint(0, 12)))
-            assert is_found(expression, text) is (expression.search(text) is not None), (expression, text)
+            assert safe_search(expression, text) is (expression.search(text) is not None), (expression, text)
 
 
 @pytest.mark.parametrize(
@@ -64,4 +64,4 @@ def test_all_that_ends_is_found_as_python_finds_it() -> None:
     ],
 )
 def test_signs_mean_what_they_mean_to_python(expression: str, text: str, found: bool) -> None:
-    assert is_found(re.compile(expression), text) is found
+    assert safe_search(re.compile(expression), text) is found

@@ -6,7 +6,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from ktui.adapters.typed.moments import NotAMoment, iso_utc, read_moment, written
+from ktui.adapters.typed.moments import InvalidTimeError, format_timestamp_ms, iso_utc, parse_timestamp_ms
 
 BERLIN = ZoneInfo("Europe/Berlin")
 NEW_YORK = ZoneInfo("America/New_York")
@@ -66,7 +66,7 @@ NOW = ms("2026-12-19T21:00:00Z")
     ],
 )
 def test_what_is_meant_in_new_york(text: str, meant: str) -> None:
-    assert read_moment(text, NOW, NEW_YORK) == ms(meant)
+    assert parse_timestamp_ms(text, NOW, NEW_YORK) == ms(meant)
 
 
 @pytest.mark.parametrize(
@@ -99,18 +99,18 @@ def test_what_is_meant_in_new_york(text: str, meant: str) -> None:
     ],
 )  # fmt: skip
 def test_refused_with_what_to_type_instead(text: str, advice: str) -> None:
-    with pytest.raises(NotAMoment, match=advice):
-        read_moment(text, NOW, NEW_YORK)
+    with pytest.raises(InvalidTimeError, match=advice):
+        parse_timestamp_ms(text, NOW, NEW_YORK)
 
 
 def test_a_day_begins_at_its_first_moment_also_where_midnight_is_skipped_or_shown_twice() -> None:
-    assert read_moment("2026-03-08", NOW, HAVANA) == ms("2026-03-08T05:00:00Z")
-    assert read_moment("2026-11-01", NOW, HAVANA) == ms("2026-11-01T04:00:00Z")
+    assert parse_timestamp_ms("2026-03-08", NOW, HAVANA) == ms("2026-03-08T05:00:00Z")
+    assert parse_timestamp_ms("2026-11-01", NOW, HAVANA) == ms("2026-11-01T04:00:00Z")
 
 
 def test_what_is_written_names_the_zone_and_milliseconds_where_there_are_any() -> None:
-    assert written(NOW, BERLIN) == "2026-12-19 22:00:00 CET"
-    assert written(NOW + 7, UTC) == "2026-12-19 21:00:00.007 UTC"
+    assert format_timestamp_ms(NOW, BERLIN) == "2026-12-19 22:00:00 CET"
+    assert format_timestamp_ms(NOW + 7, UTC) == "2026-12-19 21:00:00.007 UTC"
     assert iso_utc(ms("9999-12-31T23:59:59Z") + 999) == "9999-12-31T23:59:59.999Z"
 
 
@@ -119,10 +119,10 @@ def test_what_ktui_writes_is_read_as_the_same_moment_however_it_is_spaced_and_ca
     chance = random.Random(2026)
     for _ in range(300):
         at_ms = chance.randrange(NOW - 20 * 365 * 86_400_000, NOW)
-        shown = chance.choice((written(at_ms, zone), iso_utc(at_ms)))
+        shown = chance.choice((format_timestamp_ms(at_ms, zone), iso_utc(at_ms)))
         typed = chance.choice((shown, shown.lower(), f" {shown}\N{NO-BREAK SPACE}"))
         typed = typed.replace(" ", chance.choice((" ", "  ", "\N{NO-BREAK SPACE}", "\t")))
-        assert read_moment(typed, NOW, zone) == at_ms, typed
+        assert parse_timestamp_ms(typed, NOW, zone) == at_ms, typed
 
 
 @pytest.mark.parametrize("zone", ZONES, ids=str)
@@ -131,12 +131,12 @@ def test_without_a_zone_it_is_what_clocks_of_the_zone_show(zone: tzinfo) -> None
     for _ in range(300):
         shown = f"{datetime(2026, 1, 1, tzinfo=UTC) + timedelta(minutes=chance.randrange(500_000)):%Y-%m-%d %H:%M}"
         try:
-            at_ms = read_moment(shown, NOW, zone)
-        except NotAMoment as error:
+            at_ms = parse_timestamp_ms(shown, NOW, zone)
+        except InvalidTimeError as error:
             refused.append(error.advice)
             continue
-        assert written(at_ms, zone).startswith(shown)
-        clock = read_moment(shown[11:], NOW, zone)
-        assert written(clock, zone)[11:16] == shown[11:]
+        assert format_timestamp_ms(at_ms, zone).startswith(shown)
+        clock = parse_timestamp_ms(shown[11:], NOW, zone)
+        assert format_timestamp_ms(clock, zone)[11:16] == shown[11:]
         assert NOW - 86_400_000 < clock <= NOW
     assert all(advice.startswith(("that time was skipped", "that time occurred twice")) for advice in refused)

@@ -13,13 +13,13 @@ from typing import Any, Self, cast
 from ktui.adapters.alerts.model import Alert
 from ktui.adapters.alerts.receivers import Receiver
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.book import ProblemsView
-from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
-from ktui.adapters.problems.model import About, Kind, Problem, Severity
-from ktui.adapters.watching.watcher import Orders, Watcher
-from ktui.tui.cli.watch.words import annotate
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.watching.watcher import ClusterWatcher, WatchConfig
+from ktui.tui.cli.watch.words import alert_annotations
 from tests.support.patience import patient
 from tests.tui.builders import NOW, small
 from tests.tui.made_up_groups import view
@@ -43,9 +43,9 @@ class Pager(Receiver):
 
 
 class ScriptedSight:
-    def __init__(self, limits: OwnLimits) -> None:
+    def __init__(self, limits: ProblemLimits) -> None:
         self.limits = limits
-        self.picture = ClusterPicture()
+        self.picture = ClusterState()
         self.blindness: str | None = None
         self.shut_out = None
         self.hidden_topics: set[str] = set()
@@ -55,7 +55,7 @@ class ScriptedSight:
         """Read no cluster."""
 
 
-class ScriptedWatcher(Watcher):
+class ScriptedWatcher(ClusterWatcher):
     """Leaving the `with` block saves nothing, like `kill -9`."""
 
     def __init__(
@@ -69,11 +69,17 @@ class ScriptedWatcher(Watcher):
         self.now, self.news, self.said = now, list[Alert](), list[str]()
         target = cast(Any, None)
         super().__init__(
-            Orders(
-                name, target, receivers, partial(annotate, None), self.said.append, self.news.append, **more
+            WatchConfig(
+                name,
+                target,
+                receivers,
+                partial(alert_annotations, None),
+                self.said.append,
+                self.news.append,
+                **more,
             )
         )
-        self.script = ScriptedSight(OwnLimits(ignore=tuple(ignore)) if ignore else NO_LIMITS)
+        self.script = ScriptedSight(ProblemLimits(ignore=tuple(ignore)) if ignore else NO_LIMITS)
         self.sight = cast(Any, self.script)
         self._unavailable_at = -inf
 
@@ -86,12 +92,12 @@ class ScriptedWatcher(Watcher):
     def tick(self, now: float) -> None:
         """Ignore the real clock: only `show` advances the watcher."""
 
-    def show(self, shown: ClusterSnapshot | ClusterPicture, seconds: int) -> list[Alert]:
+    def show(self, shown: ClusterSnapshot | ClusterState, seconds: int) -> list[Alert]:
         """Show a cluster for some time, and return the alerts that fire or resolve."""
         if isinstance(shown, ClusterSnapshot):
-            judge = ProblemWatch()
+            judge = ProblemDetector()
             judge.limits = self.script.limits
-            shown = ClusterPicture(shown, problems=judge.check(shown, now=self.now))
+            shown = ClusterState(shown, problems=judge.check(shown, now=self.now))
         self.script.picture, before = shown, len(self.news)
         for _ in range(0, seconds, 10):
             super().tick(self.now)
@@ -108,11 +114,11 @@ class ScriptedWatcher(Watcher):
             await asyncio.wait([running])
 
 
-def with_problems(*problems: Problem) -> ClusterPicture:
-    return ClusterPicture(small(), groups=view(), problems=ProblemsView(problems))
+def with_problems(*problems: Problem) -> ClusterState:
+    return ClusterState(small(), groups=view(), problems=ProblemsSnapshot(problems))
 
 
-def failed_disks(count: int) -> ClusterPicture:
+def failed_disks(count: int) -> ClusterState:
     """Return a picture with many problems of a kind whose alerts are not limited."""
-    disks = (About(broker=1, place=f"/data/{number}") for number in range(count))
-    return with_problems(*(Problem(Kind.LOG_DIRECTORY_FAILED, disk, Severity.RED) for disk in disks))
+    disks = (ProblemSubject(broker=1, place=f"/data/{number}") for number in range(count))
+    return with_problems(*(Problem(ProblemKind.LOG_DIRECTORY_FAILED, disk, Severity.RED) for disk in disks))

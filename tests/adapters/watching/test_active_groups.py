@@ -11,29 +11,29 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.judgement import ABANDONED_S
 from ktui.adapters.groups.model import GroupDescription
-from ktui.adapters.groups.reading import GroupTold
-from ktui.adapters.groups.view import GroupsView
-from ktui.adapters.watching.active_groups import DELETED_S, ActiveGroups
-from ktui.adapters.watching.memory import Memory
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.adapters.watching.active_groups import DELETED_AFTER_S, ActiveGroups
+from ktui.adapters.watching.memory import WatchStateStore
 from tests.adapters.groups.test_problems import NOW, detail, view
 
 
 @pytest.fixture
-def memory(tmp_path: Path) -> Memory:
+def memory(tmp_path: Path) -> WatchStateStore:
     """Return the state of a watcher that saw `live` with members, and `abandoned` without."""
-    memory = Memory("prod", tmp_path)
+    memory = WatchStateStore("prod", tmp_path)
     memory.folder.mkdir(parents=True)
     live = replace(detail("live"), assigned_topics=("orders",))
     ActiveGroups(memory).update(view(live, detail("abandoned", members=())), ClusterSnapshot(), NOW)
     return memory
 
 
-def test_a_restarted_watcher_knows_when_an_empty_group_last_had_members(memory: Memory) -> None:
+def test_a_restarted_watcher_knows_when_an_empty_group_last_had_members(memory: WatchStateStore) -> None:
     store = GroupStore()
     store.last_active = dict(ActiveGroups(memory).groups)
     for at in (NOW + 900, NOW + 905):
         empty = {
-            name: GroupTold(GroupDescription(name, "Empty", (), ""), {}) for name in ("live", "abandoned")
+            name: GroupReport(GroupDescription(name, "Empty", (), ""), {}) for name in ("live", "abandoned")
         }
         store.take_groups(empty, at)
     assert {name: (one.manned_at, one.assigned_topics) for name, one in store.view.details.items()} == {
@@ -45,9 +45,9 @@ def test_a_restarted_watcher_knows_when_an_empty_group_last_had_members(memory: 
 @pytest.mark.parametrize(
     ("groups", "later_s", "is_kept"),
     [
-        (view(), DELETED_S, False),
+        (view(), DELETED_AFTER_S, False),
         (view(), 5, True),
-        (GroupsView(), 3_600, True),
+        (GroupsSnapshot(), 3_600, True),
         (view(stale_coordinators=frozenset({1})), 3_600, True),
         (view(detail("live", members=())), 3_600, True),
         (view(detail("live", members=())), ABANDONED_S, False),
@@ -55,7 +55,7 @@ def test_a_restarted_watcher_knows_when_an_empty_group_last_had_members(memory: 
     ids=["deleted", "moving", "not listed yet", "coordinator down", "empty", "abandoned"],
 )
 def test_only_deleted_and_abandoned_groups_are_dropped(
-    memory: Memory, groups: GroupsView, later_s: float, is_kept: bool
+    memory: WatchStateStore, groups: GroupsSnapshot, later_s: float, is_kept: bool
 ) -> None:
     active = ActiveGroups(memory)
     for now in (NOW, NOW + later_s):

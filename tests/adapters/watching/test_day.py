@@ -8,60 +8,68 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.watching.day import DAY_S, FILE, GAP_S, Day, State, Stretch, read_day
-from ktui.adapters.watching.memory import Memory
+from ktui.adapters.watching.day import (
+    DAY_S,
+    FILE,
+    MAX_GAP_S,
+    HealthHistory,
+    HealthPeriod,
+    HealthState,
+    read_health_history,
+)
+from ktui.adapters.watching.memory import WatchStateStore
 
 
 def test_stretches_touch_while_somebody_watches_and_leave_a_gap_where_nobody_did() -> None:
-    day = Day().with_observation(0, State.WELL).with_observation(30, State.WELL)
-    day = day.with_observation(40, State.RED, "no-controller", "no active controller")
-    day = day.with_observation(1_000, State.RED, "no-controller")
+    day = HealthHistory().with_observation(0, HealthState.WELL).with_observation(30, HealthState.WELL)
+    day = day.with_observation(40, HealthState.RED, "no-controller", "no active controller")
+    day = day.with_observation(1_000, HealthState.RED, "no-controller")
     assert day.stretches == (
-        Stretch(0, 40, State.WELL),
-        Stretch(40, 40, State.RED, "no-controller", "no active controller"),
-        Stretch(1_000, 1_000, State.RED, "no-controller"),
+        HealthPeriod(0, 40, HealthState.WELL),
+        HealthPeriod(40, 40, HealthState.RED, "no-controller", "no active controller"),
+        HealthPeriod(1_000, 1_000, HealthState.RED, "no-controller"),
     )
-    assert day.current(1_000 + GAP_S) == day.stretches[-1]
-    assert day.current(1_001 + GAP_S) is None
+    assert day.current(1_000 + MAX_GAP_S) == day.stretches[-1]
+    assert day.current(1_001 + MAX_GAP_S) is None
 
 
 def test_what_ended_a_day_ago_is_forgotten_and_what_lasts_keeps_its_beginning() -> None:
-    day = Day().with_observation(0, State.BLIND)
+    day = HealthHistory().with_observation(0, HealthState.BLIND)
     for now in range(60, 2 * int(DAY_S), 60):
-        day = day.with_observation(now, State.WELL)
-    assert [(one.since, one.state) for one in day.stretches] == [(60, State.WELL)]
+        day = day.with_observation(now, HealthState.WELL)
+    assert [(one.since, one.state) for one in day.stretches] == [(60, HealthState.WELL)]
 
 
 @pytest.mark.parametrize("name", ["prod", "..", "a/b", "größe"])
 def test_it_is_read_as_it_was_written_in_a_folder_of_its_own(name: str, tmp_path: Path) -> None:
     memory, day = (
-        Memory(name, tmp_path),
-        Day().with_observation(5, State.AMBER, "broker-missing:3", "broker 3"),
+        WatchStateStore(name, tmp_path),
+        HealthHistory().with_observation(5, HealthState.AMBER, "broker-missing:3", "broker 3"),
     )
     os.close(memory.claim())
     assert memory.write(FILE, day.document())
-    assert read_day(name, tmp_path) == day
+    assert read_health_history(name, tmp_path) == day
     assert memory.folder.resolve().parent == tmp_path.resolve() / "watch"
 
 
 @pytest.mark.parametrize("text", ["", "[]", '{"stretches": [{"since": "x"}]}', '{"stretches": 3}'])
 def test_a_file_that_is_no_day_is_an_empty_one(text: str, tmp_path: Path) -> None:
-    memory = Memory("prod", tmp_path)
+    memory = WatchStateStore("prod", tmp_path)
     os.close(memory.claim())
     (memory.folder / "day.json").write_text(text)
-    assert read_day("prod", tmp_path) == Day()
+    assert read_health_history("prod", tmp_path) == HealthHistory()
 
 
 def test_a_second_watcher_of_the_same_cluster_is_refused(tmp_path: Path) -> None:
-    lock = Memory("prod", tmp_path).claim()
+    lock = WatchStateStore("prod", tmp_path).claim()
     with pytest.raises(ConfigError, match="another ktui watch process is already watching prod"):
-        Memory("prod", tmp_path).claim()
+        WatchStateStore("prod", tmp_path).claim()
     os.close(lock)
-    os.close(Memory("prod", tmp_path).claim())
+    os.close(WatchStateStore("prod", tmp_path).claim())
 
 
 def test_what_cannot_be_written_is_said_until_it_can(tmp_path: Path) -> None:
-    memory = Memory("prod", tmp_path)
+    memory = WatchStateStore("prod", tmp_path)
     assert not memory.write(FILE, {})
     assert "day.json cannot be written" in str(memory.failure)
     os.close(memory.claim())
@@ -70,9 +78,9 @@ def test_what_cannot_be_written_is_said_until_it_can(tmp_path: Path) -> None:
 
 
 def test_a_time_that_is_partly_known_is_kept_unless_it_is_shorter_than_a_gap() -> None:
-    day = Day().with_observation(0, State.WELL).with_observation(30, State.PARTLY_KNOWN)
-    assert day.with_observation(40, State.WELL).stretches == (Stretch(0, 40, State.WELL),)
-    day = day.with_observation(100, State.PARTLY_KNOWN).with_observation(130, State.WELL)
+    day = HealthHistory().with_observation(0, HealthState.WELL).with_observation(30, HealthState.PARTLY_KNOWN)
+    assert day.with_observation(40, HealthState.WELL).stretches == (HealthPeriod(0, 40, HealthState.WELL),)
+    day = day.with_observation(100, HealthState.PARTLY_KNOWN).with_observation(130, HealthState.WELL)
     assert [(one.since, one.state) for one in day.stretches] == [
-        (0, State.WELL), (30, State.PARTLY_KNOWN), (130, State.WELL),
+        (0, HealthState.WELL), (30, HealthState.PARTLY_KNOWN), (130, HealthState.WELL),
     ]  # fmt: skip

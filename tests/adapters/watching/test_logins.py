@@ -15,16 +15,16 @@ import pytest
 
 from ktui.adapters.alerts.model import Alert
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NobodyReached
+from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.routes import login_turns
-from ktui.adapters.routes.web_server import WebServer
+from ktui.adapters.routes.web_server import JsonHttpClient
 from ktui.adapters.watching import sight
-from ktui.adapters.watching.day import State, read_day
-from ktui.adapters.watching.logins import RefusedLogin, WorkerLogin, ended_before_login
-from ktui.adapters.watching.memory import Memory
-from ktui.adapters.watching.watcher import Orders, Watcher
+from ktui.adapters.watching.day import HealthState, read_health_history
+from ktui.adapters.watching.logins import AuthFailureStore, ConnectAuthTracker, failed_before_authentication
+from ktui.adapters.watching.memory import WatchStateStore
+from ktui.adapters.watching.watcher import ClusterWatcher, WatchConfig
 from tests.adapters.client.connections.stub import running
 from tests.adapters.client.connections.test_connection_sasl import PLAIN
 from tests.adapters.client.connections.test_refused_logins import Cluster
@@ -35,53 +35,53 @@ WRONG = Secret("alice s3cret")
 
 
 @pytest.fixture
-def memory(tmp_path: Path) -> Memory:
-    made = Memory("prod", tmp_path)
+def memory(tmp_path: Path) -> WatchStateStore:
+    made = WatchStateStore("prod", tmp_path)
     os.close(made.claim())
     return made
 
 
-def test_three_tries_in_all_however_many_processes_make_them(memory: Memory) -> None:
+def test_three_tries_in_all_however_many_processes_make_them(memory: WatchStateStore) -> None:
     waits = []
     for now in (0, 100, 1_000):
-        RefusedLogin(memory).record_failure(WRONG, "no", 30, now)
-        refusals = RefusedLogin(memory).failures_for(WRONG)
+        AuthFailureStore(memory).record_failure(WRONG, "no", 30, now)
+        refusals = AuthFailureStore(memory).failures_for(WRONG)
         waits.append(refusals and refusals.wait_s(now))
     assert waits == [30, 600, inf]
-    assert RefusedLogin(memory).failures_for(Secret("alice other")) is None
+    assert AuthFailureStore(memory).failures_for(Secret("alice other")) is None
     assert "s3cret" not in (memory.folder / "login.json").read_text()
-    RefusedLogin(memory).record_success()
-    assert RefusedLogin(memory).failures_for(WRONG) is None
+    AuthFailureStore(memory).record_success()
+    assert AuthFailureStore(memory).failures_for(WRONG) is None
 
 
-def test_a_try_counts_although_the_watcher_is_killed_before_the_answer(memory: Memory) -> None:
-    RefusedLogin(memory).record_failure(WRONG, "no", 30, 0)
+def test_a_try_counts_although_the_watcher_is_killed_before_the_answer(memory: WatchStateStore) -> None:
+    AuthFailureStore(memory).record_failure(WRONG, "no", 30, 0)
     for is_answered in (False, True):
-        login = RefusedLogin(memory)
+        login = AuthFailureStore(memory)
         login.record_attempt(WRONG, 100)
         if is_answered:
             login.record_failure(WRONG, "no", 30, 100)
-        refusals = RefusedLogin(memory).failures_for(WRONG)
+        refusals = AuthFailureStore(memory).failures_for(WRONG)
         assert (refusals.count, refusals.wait_s(100)) == ((3, inf) if is_answered else (2, 600))
 
 
-def test_a_try_that_reaches_no_broker_does_not_count(memory: Memory) -> None:
-    login = RefusedLogin(memory)
+def test_a_try_that_reaches_no_broker_does_not_count(memory: WatchStateStore) -> None:
+    login = AuthFailureStore(memory)
     login.record_failure(WRONG, "no", 30, 0)
     login.record_attempt(WRONG, 100)
     login.undo_attempt()
-    refusals = RefusedLogin(memory).failures_for(WRONG)
+    refusals = AuthFailureStore(memory).failures_for(WRONG)
     assert (refusals.count, refusals.wait_s(100)) == (1, 0)
 
 
 @pytest.mark.parametrize("step", [ConnectStep.TLS, ConnectStep.PROTOCOL, ConnectStep.SASL])
 def test_a_try_counts_if_any_broker_may_have_seen_it(step: ConnectStep) -> None:
-    failures = [ConnectFailed("a:1", ConnectStep.CONNECT, "refused"), ConnectFailed("b:1", step, "no answer")]
-    assert ended_before_login(NobodyReached(failures)) is (step is ConnectStep.TLS)
+    failures = [ConnectError("a:1", ConnectStep.CONNECT, "refused"), ConnectError("b:1", step, "no answer")]
+    assert failed_before_authentication(AllAddressesFailedError(failures)) is (step is ConnectStep.TLS)
 
 
 def test_a_worker_is_not_sent_the_refused_login_again(
-    memory: Memory, monkeypatch: pytest.MonkeyPatch
+    memory: WatchStateStore, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "*")
     with Webhook() as worker:
@@ -89,9 +89,9 @@ def test_a_worker_is_not_sent_the_refused_login_again(
         assert address.login is not None
         for worker.status in (401, 200):
             monkeypatch.setattr(login_turns, "_gates", {})
-            kept = WorkerLogin(memory, address, address.login, 0.0)
+            kept = ConnectAuthTracker(memory, address, address.login, 0.0)
             with pytest.raises(urllib.error.HTTPError, match="401") as raised:
-                WebServer(address, PROCESS_PATIENCE_S, None, None).request("/", b"{}")
+                JsonHttpClient(address, PROCESS_PATIENCE_S, None, None).request("/", b"{}")
             raised.value.close()
             kept.sync(0.0)
         assert worker.posted == []
@@ -104,9 +104,11 @@ async def until(fact: Callable[[], object]) -> None:
 
 
 @asynccontextmanager
-async def watching(target: ConnectionConfig, told: list[Alert]) -> AsyncIterator[Watcher]:
+async def watching(target: ConnectionConfig, told: list[Alert]) -> AsyncIterator[ClusterWatcher]:
     """Without its own beat."""
-    watcher = Watcher(Orders("prod", lambda: target, (), lambda _: {}, lambda _: None, told.append))
+    watcher = ClusterWatcher(
+        WatchConfig("prod", lambda: target, (), lambda _: {}, lambda _: None, told.append)
+    )
     looking = asyncio.create_task(watcher.sight.run())
     try:
         yield watcher
@@ -119,8 +121,8 @@ async def watching(target: ConnectionConfig, told: list[Alert]) -> AsyncIterator
 async def test_a_watcher_that_is_started_again_waits_on_and_says_that_it_is_blind(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(sight, "READ_AGAIN_S", 0.05)
-    monkeypatch.setattr("ktui.adapters.watching.logins.WAITS_S", (3_600.0, 3_600.0))
+    monkeypatch.setattr(sight, "RELOAD_INTERVAL_S", 0.05)
+    monkeypatch.setattr("ktui.adapters.watching.logins.LOGIN_BACKOFFS_S", (3_600.0, 3_600.0))
     cluster, file, told = Cluster("right", brokers=3), tmp_path / "client.properties", list[Alert]()
     await asyncio.to_thread(file.write_text, PLAIN)
     async with running(*cluster.nodes):
@@ -133,7 +135,7 @@ async def test_a_watcher_that_is_started_again_waits_on_and_says_that_it_is_blin
         assert len(cluster.refused) == 1
         assert [(alert.key, alert.severity) for alert in told] == [("watcher-blind", "red")]
         assert "ktui will retry authentication later" in told[0].annotations["description"]
-        assert [one.state for one in read_day("prod").stretches] == [State.BLIND]
+        assert [one.state for one in read_health_history("prod").stretches] == [HealthState.BLIND]
         async with watching(target, told) as watcher:
             watcher.sight.retry_now()
             await until(lambda: len(cluster.refused) == 2 and watcher.sight.is_waiting)

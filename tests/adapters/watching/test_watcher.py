@@ -15,12 +15,12 @@ from ktui.adapters.alerts.model import Alert
 from ktui.adapters.alerts.receivers import Receiver
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.connectors.model import FAILED, RUNNING, SINK, Connector, ConnectorsView, Task
+from ktui.adapters.connectors.model import FAILED, RUNNING, SINK, Connector, ConnectorsSnapshot, ConnectorTask
 from ktui.adapters.groups.model import LagStatus
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.problems.model import About, Kind, Problem, Severity
-from ktui.adapters.watching.day import State, read_day
-from ktui.adapters.watching.memory import Memory
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.watching.day import HealthState, read_health_history
+from ktui.adapters.watching.memory import WatchStateStore
 from tests.adapters.watching.scripted_watcher import Pager, ScriptedWatcher, failed_disks, with_problems
 from tests.support.patience import PATIENCE_S
 from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, small, topic
@@ -36,9 +36,11 @@ def without_broker_3(*isr: int, min_isr: int | None = 2) -> ClusterSnapshot:
     return kraft([orders], brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
 
 
-def stuck(red: Iterable[int] = (), amber: Iterable[int] = ()) -> ClusterPicture:
+def stuck(red: Iterable[int] = (), amber: Iterable[int] = ()) -> ClusterState:
     groups = [*((n, Severity.RED) for n in red), *((n, Severity.AMBER) for n in amber)]
-    return with_problems(*(Problem(Kind.GROUP_STUCK, About(group=f"g{n}"), level) for n, level in groups))
+    return with_problems(
+        *(Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group=f"g{n}"), level) for n, level in groups)
+    )
 
 
 def rows(alerts: Iterable[Alert]) -> list[str]:
@@ -73,13 +75,13 @@ def test_ignoring_a_problem_resolves_its_alert_and_clears_the_day(pattern: str) 
         news = watcher.show(UNDER_MIN_ISR, 120)
     assert rows(news) == ["resolved red under-min-isr:test-1"]
     assert news[0].annotations["summary"].endswith("(now ignored)")
-    assert [one.state for one in read_day("prod").stretches] == [State.RED, State.WELL]
+    assert [one.state for one in read_health_history("prod").stretches] == [HealthState.RED, HealthState.WELL]
 
 
 def test_a_day_with_an_unknown_controller_is_not_recorded_as_healthy() -> None:
     with ScriptedWatcher() as watcher:
         assert watcher.show(replace(small(), controller=None), 600) == []
-    assert [one.state for one in read_day("prod").stretches] == [State.PARTLY_KNOWN]
+    assert [one.state for one in read_health_history("prod").stretches] == [HealthState.PARTLY_KNOWN]
 
 
 def test_one_summary_alert_covers_the_groups_beyond_the_first_fifty() -> None:
@@ -88,7 +90,7 @@ def test_one_summary_alert_covers_the_groups_beyond_the_first_fifty() -> None:
     assert [one.key for one in news] == [*(f"group-stuck:g{n}" for n in range(50)), "group-stuck:*"]
     assert news[-1].annotations["summary"] == "10 more group-stuck problems"
     with ScriptedWatcher(ignore=["watcher-blind"], now=watcher.now) as watcher:
-        assert watcher.show(ClusterPicture(), 1_000) == []
+        assert watcher.show(ClusterState(), 1_000) == []
         assert watcher.show(stuck(reversed(range(60))), 100) == []
         assert rows(watcher.show(stuck(range(1, 51)), 200)) == [
             "resolved red group-stuck:g0", "firing red group-stuck:g50", "resolved red group-stuck:*",
@@ -120,11 +122,11 @@ def test_the_summary_alert_is_not_downgraded_while_a_covered_group_is_unknown() 
 def test_a_connector_alert_is_not_downgraded_until_its_group_has_been_judged() -> None:
     """A stuck group turns its connector's alert red, and takes minutes to find again after a restart."""
 
-    def sink(severity: Severity, status: LagStatus | None) -> ClusterPicture:
-        tasks = (Task(0, RUNNING, "w"), Task(1, FAILED, "w"))
-        connectors = ConnectorsView((Connector("s3", SINK, RUNNING, "w", tasks, group="g"),))
+    def sink(severity: Severity, status: LagStatus | None) -> ClusterState:
+        tasks = (ConnectorTask(0, RUNNING, "w"), ConnectorTask(1, FAILED, "w"))
+        connectors = ConnectorsSnapshot((Connector("s3", SINK, RUNNING, "w", tasks, group="g"),))
         details = {"g": detail("g", part(0, 900, 900, status=status))} if status else {}
-        failed = with_problems(Problem(Kind.TASK_FAILED, About(connector="s3"), severity))
+        failed = with_problems(Problem(ProblemKind.TASK_FAILED, ProblemSubject(connector="s3"), severity))
         return replace(failed, connectors=connectors, groups=view(listed("g"), details=details))
 
     with ScriptedWatcher() as watcher:
@@ -138,14 +140,14 @@ def test_a_connector_alert_is_not_downgraded_until_its_group_has_been_judged() -
 async def test_deliveries_do_not_rewrite_the_book_and_survive_a_crash(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    pager, writes, write = Pager(), list[str](), Memory.write
+    pager, writes, write = Pager(), list[str](), WatchStateStore.write
     with ScriptedWatcher(pager) as watcher:
         watcher.show(failed_disks(40), 60)
-        monkeypatch.setattr(Memory, "write", lambda *args: writes.append(args[1]) or write(*args))
+        monkeypatch.setattr(WatchStateStore, "write", lambda *args: writes.append(args[1]) or write(*args))
         async with watcher.delivering():
             await pager.wait_for(40)
     assert writes == []
-    journal = Memory("prod").folder / "receipts.jsonl"
+    journal = WatchStateStore("prod").folder / "receipts.jsonl"
     journal.write_text(journal.read_text() + '\n["cut o')
     with ScriptedWatcher(pager, now=watcher.now) as watcher:
         assert watcher.dispatch.waiting == [("pager", 0)]
@@ -159,7 +161,7 @@ async def test_deliveries_are_saved_with_the_book_if_the_journal_cannot_be_writt
     pager = Pager()
     with ScriptedWatcher(pager) as watcher:
         watcher.show(UNDER_MIN_ISR, 60)
-        (Memory("prod").folder / "receipts.jsonl").mkdir()
+        (WatchStateStore("prod").folder / "receipts.jsonl").mkdir()
         async with watcher.delivering():
             await pager.wait_for(1)
         watcher.show(UNDER_MIN_ISR, 10)
@@ -188,9 +190,12 @@ async def test_alerts_wait_for_a_receiver_whose_address_cannot_be_read_yet() -> 
 
 
 async def test_the_state_of_the_first_release_opens_whole() -> None:
-    folder, pager = Memory("prod").folder, Pager()
+    folder, pager = WatchStateStore("prod").folder, Pager()
     shutil.copytree(RELEASED_STATE, folder)
-    assert [one.key for one in read_day("prod").stretches] == ["under-min-isr:test-1", "broker-missing:3"]
+    assert [one.key for one in read_health_history("prod").stretches] == [
+        "under-min-isr:test-1",
+        "broker-missing:3",
+    ]
     with ScriptedWatcher(pager, now=NOW + 200) as watcher:
         async with watcher.delivering():
             await pager.wait_for(2)

@@ -30,10 +30,10 @@ async def tree(request: pytest.FixtureRequest) -> Tree:
 @pytest.fixture
 async def start(tree: Tree, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Callable[..., Watched]]:
     """Starts a source with short periods."""
-    monkeypatch.setattr(source_module, "SILENT_S", 0.2)
-    monkeypatch.setattr(source_module, "LOOK_S", 0.02)
-    monkeypatch.setattr(source_module, "AGAIN_S", 0.05)
-    monkeypatch.setattr("ktui.adapters.zookeeper.members_follower.SAFETY_S", 0.1)
+    monkeypatch.setattr(source_module, "RESPONSE_TIMEOUT_S", 0.2)
+    monkeypatch.setattr(source_module, "CHECK_INTERVAL_S", 0.02)
+    monkeypatch.setattr(source_module, "RETRY_INTERVAL_S", 0.05)
+    monkeypatch.setattr("ktui.adapters.zookeeper.members_follower.FULL_READ_INTERVAL_S", 0.1)
     monkeypatch.setattr("ktui.adapters.zookeeper.topics.topics_follower.JITTER_S", 0.01)
     tasks: list[asyncio.Task[None]] = []
 

@@ -17,7 +17,7 @@ from ktui.adapters.zookeeper.acl_branch import AclBranch
 from ktui.adapters.zookeeper.config_branch import ConfigBranch
 from ktui.adapters.zookeeper.connection.port import SessionState
 from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode
-from ktui.adapters.zookeeper.decode import UnreadableNode
+from ktui.adapters.zookeeper.decode import UnreadableNodeError
 from tests.adapters.zookeeper.tree import Tree
 from tests.adapters.zookeeper.watched import Watched
 
@@ -187,6 +187,6 @@ def test_settings_of_a_deleted_topic_go_without_a_word() -> None:
 def test_unreadable_rules_leave_those_that_were_held(data: bytes) -> None:
     branch, path = AclBranch(), "/kafka-acl/Topic/a"
     branch.update(path, ZNode(b'{"acls":[{"principal":"User:a"}]}', 0, 1, 1))
-    with pytest.raises(UnreadableNode):
+    with pytest.raises(UnreadableNodeError):
         branch.update(path, ZNode(data, 1, 1, 2))
     assert branch.update(path, ZNode(b'{"acls":[{"principal":"User:a"}]}', 2, 1, 3)) == []

@@ -7,7 +7,7 @@ from ktui.adapters.zookeeper.interned import Interned
 
 
 def test_each_value_is_made_once_and_not_kept_for_ever(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(interned, "MOST", 3)
+    monkeypatch.setattr(interned, "MAX_ENTRIES", 3)
     made: list[int] = []
     doubled = Interned[int, int](lambda number: made.append(number) or 2 * number)  # type: ignore[func-returns-value]
     assert [doubled[number] for number in (1, 1, 2)] == [2, 2, 4]

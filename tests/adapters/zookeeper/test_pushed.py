@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.cluster.events import TopicsReplaced
 from ktui.adapters.cluster.partitions import NOT_LOADED, partitions
 from ktui.adapters.zookeeper.connection.port import SessionState
-from ktui.adapters.zookeeper.topics.pipe import MOST
+from ktui.adapters.zookeeper.topics.pipe import MAX_IN_FLIGHT
 from tests.adapters.zookeeper.tree import WRITTEN_AT_MS, Tree
 from tests.adapters.zookeeper.watched import Watched
 
@@ -30,7 +30,7 @@ async def tree() -> Tree:
 @pytest.fixture
 async def big(tree: Tree, start: Callable[..., Watched], monkeypatch: pytest.MonkeyPatch) -> Watched:
     """2,000 partitions, told; nothing is read again by itself for the length of the test."""
-    monkeypatch.setattr("ktui.adapters.zookeeper.members_follower.SAFETY_S", 1_000)
+    monkeypatch.setattr("ktui.adapters.zookeeper.members_follower.FULL_READ_INTERVAL_S", 1_000)
     for number in range(TOPICS):
         tree.topic(f"t{number:03}", [(1, 2, 3)] * ROWS)
     watched = start()
@@ -81,7 +81,7 @@ async def test_a_storm_is_read_in_bulk_and_nothing_is_lost_or_told_twice(big: Wa
     await big.until(lambda: set(leaders(big)) == {2})
     await settled(big)
     assert big.session.asked["many"] - asked < 20
-    assert big.session.most_open <= MOST + SMALL_PARTS
+    assert big.session.most_open <= MAX_IN_FLIGHT + SMALL_PARTS
     changed = [topic for event in big.of(TopicsReplaced)[-len(big.events) + told :] for topic in event.topics]
     assert len(changed) == len({(topic.name, topic.table) for topic in changed})
     assert all(row.version == 1 for topic in big.topics.values() for row in partitions(topic.table))

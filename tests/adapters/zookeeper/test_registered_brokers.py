@@ -4,8 +4,12 @@ import pytest
 
 from ktui.adapters.cluster.model import Broker, BrokerState
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.zookeeper.decode import UnreadableNode
-from ktui.adapters.zookeeper.registered_brokers import AdvertisedEndpoint, BrokerNode, broker_of
+from ktui.adapters.zookeeper.decode import UnreadableNodeError
+from ktui.adapters.zookeeper.registered_brokers import (
+    AdvertisedEndpoint,
+    BrokerNode,
+    parse_broker_registration,
+)
 
 V1 = b'{"jmx_port":9999,"timestamp":"2233345666","host":"localhost","version":1,"port":9092}'
 V2 = b'{"jmx_port":-1,"timestamp":"1","endpoints":["PLAINTEXT://host1:9092"],"host":"host1","version":2,"port":9092}'
@@ -52,12 +56,12 @@ V5 = (
 def test_every_version_of_a_registration(
     data: bytes, endpoints: tuple[AdvertisedEndpoint, ...], rack: str | None
 ) -> None:
-    node = broker_of(1, data, 33)
+    node = parse_broker_registration(1, data, 33)
     assert (node.endpoints, node.rack, node.epoch) == (endpoints, rack, 33)
 
 
 def test_the_listener_of_the_clients_protocol_is_shown() -> None:
-    node = broker_of(7, V4, 1)
+    node = parse_broker_registration(7, V4, 1)
     assert node.address("SASL_SSL") == Address("host1", 9092)
     assert node.address("PLAINTEXT") == Address("2001:db8::1", 9093)
     assert node.as_broker("PLAINTEXT") == Broker(
@@ -66,7 +70,7 @@ def test_the_listener_of_the_clients_protocol_is_shown() -> None:
 
 
 def test_without_a_fitting_listener_one_is_shown_but_none_is_connected_to() -> None:
-    node = broker_of(7, V3, 1)
+    node = parse_broker_registration(7, V3, 1)
     assert node.address("SASL_SSL") is None
     assert node.as_broker("SASL_SSL").port == 9092
 
@@ -80,7 +84,7 @@ def test_of_several_fitting_listeners_the_one_named_like_the_protocol() -> None:
 
 
 def test_endpoints_that_cannot_be_connected_to_are_left_out() -> None:
-    node = broker_of(
+    node = parse_broker_registration(
         1, b'{"endpoints":["PLAINTEXT://:9092","X://h:0","rubbish",5,"SSL://h:99999","SSL://h:1"]}', 1
     )
     assert node.endpoints == (AdvertisedEndpoint("SSL", "SSL", "h", 1),)
@@ -89,5 +93,5 @@ def test_endpoints_that_cannot_be_connected_to_are_left_out() -> None:
 
 @pytest.mark.parametrize("data", [b"", b"{]", b"7", b'{"timestamp":"soon","endpoints":[]}'])
 def test_an_unreadable_registration_names_itself(data: bytes) -> None:
-    with pytest.raises(UnreadableNode, match="/brokers/ids/5"):
-        broker_of(5, data, 1)
+    with pytest.raises(UnreadableNodeError, match="/brokers/ids/5"):
+        parse_broker_registration(5, data, 1)

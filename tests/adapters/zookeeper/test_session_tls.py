@@ -11,11 +11,11 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep
-from ktui.adapters.zookeeper.cluster_lookup import look_up
+from ktui.adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
 from ktui.adapters.zookeeper.connection.port import SessionState
 from ktui.adapters.zookeeper.connection.session import KazooSession
-from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig, zk_config_of
+from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig, parse_zk_config
 from tests.adapters.zookeeper.server import FakeServer
 from tests.adapters.zookeeper.tree import Tree
 
@@ -31,7 +31,7 @@ def config(*, trusts: bool = True, identity: str | None = None) -> ZkConfig:
         lines.append(f"zookeeper.ssl.truststore.location={AUTHORITY}")
     if identity:
         lines.append(f"zookeeper.ssl.keystore.location={CERTIFICATES / identity}")
-    return zk_config_of("\n".join(lines), "zk.properties")
+    return parse_zk_config("\n".join(lines), "zk.properties")
 
 
 @asynccontextmanager
@@ -51,16 +51,18 @@ async def serving(
         yield server
 
 
-async def failure(server: FakeServer, config: ZkConfig, timeout_s: float = 5) -> ConnectFailed:
-    with pytest.raises(ConnectFailed) as caught:
-        await look_up(server.ensemble, config, timeout_s=timeout_s)
+async def failure(server: FakeServer, config: ZkConfig, timeout_s: float = 5) -> ConnectError:
+    with pytest.raises(ConnectError) as caught:
+        await look_up_cluster(server.ensemble, config, timeout_s=timeout_s)
     return caught.value
 
 
 @pytest.mark.parametrize("wants_client", [False, True])
 async def test_trusted(wants_client: bool) -> None:
     async with serving(wants_client=wants_client) as server:
-        found = await look_up(server.ensemble, config(identity="client.pem" if wants_client else None))
+        found = await look_up_cluster(
+            server.ensemble, config(identity="client.pem" if wants_client else None)
+        )
     assert len(found.brokers) == 3
 
 

@@ -19,9 +19,9 @@ from ktui.adapters.cluster.events import (
 )
 from ktui.adapters.cluster.model import Broker, BrokerState, Controller, Migration, Mode
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, Partition
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep
+from ktui.adapters.common.errors import ConnectError, ConnectStep
 from ktui.adapters.zookeeper.connection.port import SessionState
-from ktui.adapters.zookeeper.topics.topic_records import NODES_AT_ONCE
+from ktui.adapters.zookeeper.topics.topic_records import NODES_PER_REQUEST
 from tests.adapters.zookeeper.tree import Tree
 from tests.adapters.zookeeper.watched import Watched
 from tests.support.patience import PATIENCE_S
@@ -311,7 +311,7 @@ async def test_what_went_wrong_before_the_first_connection_is_said(
     tree.is_up = False
     watched = start()
     await watched.until(lambda: watched.faults == {"connection": "zk:2181: connect: no answer"})
-    refused = ConnectFailed("zk:2181", ConnectStep.CONNECT, "connection refused")
+    refused = ConnectError("zk:2181", ConnectStep.CONNECT, "connection refused")
     watched.session.become(SessionState.CONNECTING, refused)
     await watched.until(lambda: watched.faults == {"connection": str(refused)})
     watched.session.become(SessionState.CONNECTED)
@@ -319,7 +319,7 @@ async def test_what_went_wrong_before_the_first_connection_is_said(
 
 
 async def test_a_session_that_ended_is_replaced(watched: Watched) -> None:
-    refused = ConnectFailed("zk:2181", ConnectStep.SASL, "refused")
+    refused = ConnectError("zk:2181", ConnectStep.SASL, "refused")
     watched.session.become(SessionState.ENDED, refused)
     await watched.until(lambda: "connection" in watched.faults)
     await watched.until(lambda: len(watched.tree.sessions) == 2 and not watched.faults)
@@ -368,7 +368,7 @@ async def test_a_change_while_everything_is_read_again_is_read_afterwards(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     for number in range(8):
-        tree.topic(f"t{number}", [(1, 2, 3)] * NODES_AT_ONCE)
+        tree.topic(f"t{number}", [(1, 2, 3)] * NODES_PER_REQUEST)
     watched = start()
     await watched.until(lambda: watched.is_complete)
     tree.delay_s = 0.02

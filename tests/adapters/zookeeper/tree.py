@@ -8,10 +8,10 @@ import time
 from collections import Counter
 from collections.abc import Callable, Sequence
 
-from ktui.adapters.common.errors import AuthorizationError, ConnectFailed, ConnectStep, NoResponseError
+from ktui.adapters.common.errors import AuthorizationError, ConnectError, ConnectStep, NoResponseError
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.port import SessionState
-from ktui.adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode, joined
+from ktui.adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode, build_multi_read_response
 from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
 from tests.adapters.zookeeper.raw import got_data
 
@@ -163,7 +163,7 @@ class FakeSession:
         self.most_open = 0
         """So many questions were under way at once."""
         self.state = SessionState.CONNECTING
-        self.failure: ConnectFailed | None = None
+        self.failure: ConnectError | None = None
         self.failed_rounds = 0
         self.heard_at: float | None = None
         tree.listeners.append(self._fired)
@@ -176,7 +176,7 @@ class FakeSession:
     async def close(self) -> None:
         self.state = SessionState.ENDED
 
-    def become(self, state: SessionState, failure: ConnectFailed | None = None) -> None:
+    def become(self, state: SessionState, failure: ConnectError | None = None) -> None:
         if self.state is not SessionState.ENDED:
             self.state, self.failure = state, failure
             if state is not SessionState.CONNECTED:
@@ -189,8 +189,8 @@ class FakeSession:
             return self._started_at
         return min(self._open.values(), default=None)
 
-    def timeout_error(self) -> ConnectFailed:
-        return ConnectFailed(str(self._ensemble), ConnectStep.CONNECT, "no answer")
+    def timeout_error(self) -> ConnectError:
+        return ConnectError(str(self._ensemble), ConnectStep.CONNECT, "no answer")
 
     async def get(self, path: str, *, watch: bool = False) -> ZNode | None:
         await self._answer(path)
@@ -210,7 +210,7 @@ class FakeSession:
 
     async def read_many(self, paths: Sequence[str]) -> bytes:
         await self._answer("many")
-        return joined(self._one(path) for path in paths)
+        return build_multi_read_response(self._one(path) for path in paths)
 
     async def watch_tree(self, path: str) -> bool:
         await self._answer(f"tree {path}")

@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.sandbox.spec import Mode
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.benchmarks.peers import commands, consoles, exporters, least, many
 from tests.benchmarks.peers.curves import CURVES, picture
 from tests.benchmarks.peers.figures import Figures
@@ -67,14 +67,14 @@ def measure(tools: Mapping[str, Tool], place: Place, figures: Figures, say: Call
     else:
         commands.controller(tools, place, figures)
         commands.dead_address(tools, place, figures, 3)
-    if place.is_small and place.mode is Mode.KRAFT:
+    if place.is_small and place.mode is SandboxMode.KRAFT:
         say(f"{place.name}: a key among {commands.RECORDS:,} records")
         commands.search(tools, place, figures, 2)
         least.of_search(tools["ktui"], place, figures, 7)
         least.of_offsets(figures)
     say(f"{place.name}: consoles")
     consoles.measure([tools[name] for name in consoles.CONSOLES if name in tools], place, figures, runs)
-    if place.is_small and place.mode is Mode.KRAFT:
+    if place.is_small and place.mode is SandboxMode.KRAFT:
         say(f"{place.name}: many clusters, metrics, many topics")
         wait_until(place.is_in_sync, READY_S, "all replicas are in sync again")
         many.clusters(tools, place, figures, runs)

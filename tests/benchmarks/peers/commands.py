@@ -11,7 +11,7 @@ from typing import Any, Final
 
 from confluent_kafka import Producer
 
-from ktui.adapters.sandbox.spec import Mode
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.benchmarks.peers.figures import Figures
 from tests.benchmarks.peers.places import Place
 from tests.benchmarks.peers.runs import WAIT_S, Command, Words, at_once, in_turn
@@ -135,7 +135,7 @@ def _asked(tool: Tool, words: Words) -> Any:
 
 
 def true_controller(place: Place) -> int:
-    if place.mode is Mode.KRAFT:
+    if place.mode is SandboxMode.KRAFT:
         return quorum_leader(place.coordinators).id
     with PlainZooKeeper(place.coordinators) as client:
         wait_until(client.controller, 30, "there is a controller")

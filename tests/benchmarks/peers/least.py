@@ -15,7 +15,7 @@ from typing import Final
 
 from ktui.adapters.routes.parse import parse_via
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
-from ktui.tui.tty.terminal import favour_the_screen
+from ktui.tui.tty.terminal import tune_for_responsiveness
 from tests.benchmarks.peers.commands import SEARCHED, listings, tail
 from tests.benchmarks.peers.figures import LEAST, Figures
 from tests.benchmarks.peers.places import Place
@@ -43,7 +43,7 @@ def of_zookeeper(place: Place, figures: Figures, runs: int) -> None:
         async with told_source(place.coordinators, config) as (_, seconds):
             return seconds
 
-    favour_the_screen()
+    tune_for_responsiveness()
     with NotingProxy() as proxy:
         asyncio.run(load(ZkConfig(via=parse_via(f"socks5://{proxy.address}"))))
         taken = [(asyncio.run(load()), proxy.seconds_to_ask_again()[0]) for _ in range(runs)]

@@ -12,7 +12,7 @@ from typing import Final
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-defined]
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.raw_zookeeper import topic_name
 from tests.support.clusters.big_cluster import BigCluster
@@ -29,7 +29,7 @@ class Place:
     """A running cluster, and how each tool is told where it is."""
 
     name: str
-    mode: Mode
+    mode: SandboxMode
     partitions: int
     rows: int
     """Partitions of each topic."""
@@ -47,7 +47,7 @@ class Place:
     @property
     def address_words(self) -> tuple[str, ...]:
         """For ktui: it reads ZooKeeper where there is one, and the metadata log where polling would be slow."""
-        if self.mode is Mode.ZOOKEEPER:
+        if self.mode is SandboxMode.ZOOKEEPER:
             return ("-z", self.coordinators)
         if self.partitions >= LOG_FROM:
             return ("-b", self.servers, "--bootstrap-controller", self.coordinators, "--live-log")
@@ -59,11 +59,11 @@ class Place:
 
     def kill(self, broker: int) -> None:
         assert self.sandbox is not None
-        self.sandbox.inject_fault(Fault.KILL, f"broker-{broker}")
+        self.sandbox.inject_fault(FaultAction.KILL, f"broker-{broker}")
 
     def revive(self, broker: int) -> None:
         assert self.sandbox is not None
-        self.sandbox.inject_fault(Fault.RESTART, f"broker-{broker}")
+        self.sandbox.inject_fault(FaultAction.RESTART, f"broker-{broker}")
 
 
 LOG_FROM: Final = 1_000_000
@@ -71,7 +71,7 @@ LOG_FROM: Final = 1_000_000
 
 
 @contextmanager
-def small(mode: Mode) -> Iterator[Place]:
+def small(mode: SandboxMode) -> Iterator[Place]:
     """Three real brokers."""
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as folder:
         sandbox = Sandbox(SandboxSpec(mode, Path(folder) / "data", controllers=1), is_guarded=True)
@@ -111,7 +111,7 @@ def big(name: str, topics: int, rows: int) -> Iterator[Place]:
         )
         yield Place(
             name,
-            Mode.KRAFT,
+            SandboxMode.KRAFT,
             cluster.partitions,
             rows,
             cluster.bootstrap_servers,
@@ -126,7 +126,7 @@ def only_zookeeper(topics: int, rows: int) -> Iterator[Place]:
     with BigZooKeeper(topics, rows) as servers:
         yield Place(
             f"{servers.total:,} partitions in ZooKeeper",
-            Mode.ZOOKEEPER,
+            SandboxMode.ZOOKEEPER,
             servers.total,
             rows,
             "",
@@ -135,11 +135,11 @@ def only_zookeeper(topics: int, rows: int) -> Iterator[Place]:
         )
 
 
-_KIND: Final = {Mode.KRAFT: "KRaft", Mode.ZOOKEEPER: "ZooKeeper"}
+_KIND: Final = {SandboxMode.KRAFT: "KRaft", SandboxMode.ZOOKEEPER: "ZooKeeper"}
 
 PLACES: Final[dict[str, Callable[[], AbstractContextManager[Place]]]] = {
-    "kraft": lambda: small(Mode.KRAFT),
-    "zookeeper": lambda: small(Mode.ZOOKEEPER),
+    "kraft": lambda: small(SandboxMode.KRAFT),
+    "zookeeper": lambda: small(SandboxMode.ZOOKEEPER),
     "topics": lambda: big("10,000 topics", 10_000, 1),
     "200k": lambda: big("200,000 partitions", 10_000, 20),
     "zookeeper-200k": lambda: only_zookeeper(10_000, 20),

@@ -13,11 +13,11 @@ from pathlib import Path
 from typing import Final
 
 from ktui import __version__
-from ktui.adapters.sandbox.artifacts.downloads import class_path, fetched
+from ktui.adapters.sandbox.artifacts.downloads import class_path, ensure_jars
 from ktui.adapters.sandbox.artifacts.java import find_java
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.locked_jars import RELEASES, LockedJar
-from ktui.adapters.sandbox.spec import Mode
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.support.programs.terminal import ROOT
 
 FOLDER: Final = ROOT / ".peers"
@@ -109,7 +109,10 @@ def _kafka_exporter(_: Callable[[str], None]) -> Tool:
 
 def _kafka_tools(say: Callable[[str], None]) -> Tool:
     try:
-        jars = (*fetched([_TOOLS_JAR], "Kafka's own tools", say), *class_path(RELEASES[Mode.KRAFT], say))
+        jars = (
+            *ensure_jars([_TOOLS_JAR], "Kafka's own tools", say),
+            *class_path(RELEASES[SandboxMode.KRAFT], say),
+        )
         java = find_java().program
     except SandboxError as error:
         raise Missing(str(error)) from error

@@ -19,14 +19,14 @@ from typing import Final, Self
 from ktui.adapters.sandbox.artifacts.downloads import class_path
 from ktui.adapters.sandbox.artifacts.java import find_java
 from ktui.adapters.sandbox.launch import Runtime, server_command, server_environment
-from ktui.adapters.sandbox.layout import log_file, new_state, ports_needed, temporary_folder
+from ktui.adapters.sandbox.layout import log_file, new_state, node_temp_dir, ports_needed
 from ktui.adapters.sandbox.locked_jars import RELEASES
 from ktui.adapters.sandbox.nodes import processes
 from ktui.adapters.sandbox.nodes.guardian import GuardianPipe
 from ktui.adapters.sandbox.nodes.ports import claim_ports
-from ktui.adapters.sandbox.nodes.serving import accepts, brokers_known_to
-from ktui.adapters.sandbox.spec import HOST, Mode, Role, SandboxSpec
-from ktui.adapters.sandbox.state import Node, Process, save_state
+from ktui.adapters.sandbox.nodes.serving import brokers_known_to, is_listening
+from ktui.adapters.sandbox.spec import HOST, Role, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.state import Node, ProcessIdentity, save_state
 from ktui.adapters.sandbox.storage import format_storage, write_configs
 from tests.support.clusters.made_up_brokers import (
     UNREACHABLE_PORT,
@@ -68,11 +68,11 @@ class BigCluster:
         self._ids = range(FIRST_MADE_UP, FIRST_MADE_UP + made_up_brokers)
         self._say = say
         self._folder = Path(tempfile.mkdtemp(prefix="ktui-big-"))
-        self._running: list[Process] = []
+        self._running: list[ProcessIdentity] = []
         self._guard: GuardianPipe | None = None
         self.made_up: MadeUpBrokers | None = None
         properties = {**PROPERTIES, "broker.session.timeout.ms": str(round(1000 * session_timeout_s))}
-        spec = SandboxSpec(Mode.KRAFT, self._folder, brokers=1, controllers=1, properties=properties)
+        spec = SandboxSpec(SandboxMode.KRAFT, self._folder, brokers=1, controllers=1, properties=properties)
         self._state = new_state(spec, claim_ports(self._folder, ports_needed(spec)))
 
     @property
@@ -106,14 +106,14 @@ class BigCluster:
     def up(self) -> None:
         """Controller, made-up brokers, topics, and last the real broker, so that it holds no partition."""
         start = time.monotonic()
-        runtime = Runtime(find_java(), Mode.KRAFT, class_path(RELEASES[Mode.KRAFT], self._say))
+        runtime = Runtime(find_java(), SandboxMode.KRAFT, class_path(RELEASES[SandboxMode.KRAFT], self._say))
         self._state = replace(self._state, owner=processes.identify(os.getpid()))
         save_state(self._folder, self._state)
         if self._state.owner is not None:
             self._guard = GuardianPipe(self._folder, self._state.owner)
         write_configs(self._folder, self._state)
         format_storage(runtime, self._folder, self._state)
-        self._start(runtime, self._controller, lambda: accepts(self._controller.port))
+        self._start(runtime, self._controller, lambda: is_listening(self._controller.port))
         self._say(f"controller serves after {time.monotonic() - start:.1f} s")
         port = self._broker.port if self._are_reachable else UNREACHABLE_PORT
         self.made_up = MadeUpBrokers(self._controller.port, self._state.cluster_id, self._ids, port)
@@ -169,7 +169,7 @@ class BigCluster:
 
     def _start(self, runtime: Runtime, node: Node, is_serving: Callable[[], bool]) -> None:
         log = log_file(self._folder, node)
-        for folder in (log.parent, temporary_folder(self._folder, node)):
+        for folder in (log.parent, node_temp_dir(self._folder, node)):
             folder.mkdir(parents=True, exist_ok=True)
         heap = f"-Xmx{BASE_HEAP_MB + self.partitions * HEAP_KB_A_PARTITION // 1024}m"
         command = [re.sub(r"^-Xmx\d+m$", heap, word) for word in server_command(runtime, self._folder, node)]
@@ -178,7 +178,7 @@ class BigCluster:
         self._running.append(process)
         until = time.monotonic() + START_TIMEOUT_S
         while not is_serving():
-            is_gone = processes.life_of(process) is processes.Life.GONE
+            is_gone = processes.process_state(process) is processes.ProcessState.GONE
             if is_gone or time.monotonic() > until:
                 tail = "\n".join(log.read_text(errors="replace").splitlines()[-20:])
                 raise RuntimeError(f"{node.name} {'ended' if is_gone else 'does not serve'}:\n{tail}")

@@ -17,14 +17,14 @@ from typing import Final, Self
 from ktui.adapters.sandbox.artifacts.downloads import class_path
 from ktui.adapters.sandbox.artifacts.java import find_java
 from ktui.adapters.sandbox.launch import Runtime, server_command, server_environment
-from ktui.adapters.sandbox.layout import log_file, new_state, ports_needed, temporary_folder
+from ktui.adapters.sandbox.layout import log_file, new_state, node_temp_dir, ports_needed
 from ktui.adapters.sandbox.locked_jars import RELEASES
 from ktui.adapters.sandbox.nodes import processes
 from ktui.adapters.sandbox.nodes.guardian import GuardianPipe
 from ktui.adapters.sandbox.nodes.ports import claim_ports
-from ktui.adapters.sandbox.nodes.serving import zookeeper_serves
-from ktui.adapters.sandbox.spec import HOST, Mode, Role, SandboxSpec
-from ktui.adapters.sandbox.state import Node, Process, save_state
+from ktui.adapters.sandbox.nodes.serving import is_zookeeper_ready
+from ktui.adapters.sandbox.spec import HOST, Role, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.state import Node, ProcessIdentity, save_state
 from ktui.adapters.sandbox.storage import format_storage, write_configs
 from tests.support.clients.raw_zookeeper import RawZooKeeper, replicas_of, state, state_path, topic_name
 
@@ -42,9 +42,9 @@ class BigZooKeeper:
         self.topics = topics
         self.partitions = partitions
         self._folder = Path(tempfile.mkdtemp(prefix="ktui-zk-"))
-        self._process: Process | None = None
+        self._process: ProcessIdentity | None = None
         self._guard: GuardianPipe | None = None
-        spec = SandboxSpec(Mode.ZOOKEEPER, self._folder, brokers=1, controllers=1)
+        spec = SandboxSpec(SandboxMode.ZOOKEEPER, self._folder, brokers=1, controllers=1)
         self._state = new_state(spec, claim_ports(self._folder, ports_needed(spec)))
 
     @property
@@ -122,7 +122,9 @@ class BigZooKeeper:
         return self._state.nodes_with_role(Role.ZOOKEEPER)[0]
 
     def _up(self) -> None:
-        runtime = Runtime(find_java(), Mode.ZOOKEEPER, class_path(RELEASES[Mode.ZOOKEEPER], lambda _: None))
+        runtime = Runtime(
+            find_java(), SandboxMode.ZOOKEEPER, class_path(RELEASES[SandboxMode.ZOOKEEPER], lambda _: None)
+        )
         self._state = replace(self._state, owner=processes.identify(os.getpid()))
         save_state(self._folder, self._state)
         if self._state.owner is not None:
@@ -130,14 +132,14 @@ class BigZooKeeper:
         write_configs(self._folder, self._state)
         format_storage(runtime, self._folder, self._state)
         log = log_file(self._folder, self._node)
-        for folder in (log.parent, temporary_folder(self._folder, self._node)):
+        for folder in (log.parent, node_temp_dir(self._folder, self._node)):
             folder.mkdir(parents=True, exist_ok=True)
         heap = f"-Xmx{BASE_HEAP_MB + self.total * HEAP_KB_A_PARTITION // 1024}m"
         words = server_command(runtime, self._folder, self._node)
         command = [re.sub(r"^-Xmx\d+m$", heap, word) for word in words]
         self._process = processes.spawn(command, log, server_environment())
         until = time.monotonic() + START_TIMEOUT_S
-        while not zookeeper_serves(self.port):
+        while not is_zookeeper_ready(self.port):
             if time.monotonic() > until:
                 raise RuntimeError(f"ZooKeeper does not serve:\n{log.read_text(errors='replace')[-2000:]}")
             time.sleep(0.1)

@@ -14,12 +14,12 @@ from ktui.adapters.cluster.events import (
     VersionsInferred,
 )
 from ktui.adapters.cluster.model import Controller, Quorum, QuorumReplica
-from ktui.adapters.cluster.partitions import Partition, partitions, table_of
+from ktui.adapters.cluster.partitions import Partition, build_table, partitions
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.live.picture import ClusterPicture, prepared
-from ktui.adapters.live.reducer import Reducer
+from ktui.adapters.live.picture import ClusterState, precompute_totals
+from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.rates.store import RateStore, Tick
-from ktui.adapters.rates.track import Track
+from ktui.adapters.rates.track import TopicRateTracker
 from ktui.adapters.timeline.timeline import Timeline
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
@@ -37,7 +37,7 @@ class FaultyCluster:
     def __init__(self, *, timeline_bytes: int, rates_bytes: int) -> None:
         self.scripted = scripted = ScriptedCluster()
         timeline = Timeline(clock=lambda: scripted.now, limit_bytes=timeline_bytes)
-        scripted.reducer = Reducer(timeline=timeline)
+        scripted.reducer = TimelineReducer(timeline=timeline)
         self.rates = RateStore(memory_bytes=rates_bytes)
         rows = [partition(i, BROKERS[i % 3], replicas=_from(i % 3)) for i in range(PARTITIONS)]
         self._topics = [topic(f"topic-{number}", *rows) for number in range(TOPICS)]
@@ -47,15 +47,15 @@ class FaultyCluster:
             SettingsChanged(scripted.stamp(), dict.fromkeys(names, TopicSettings(min_isr=2))),
             VersionsInferred(scripted.stamp(), dict.fromkeys(BROKERS, "4.4")),
         )
-        self._tracks = {each.name: Track(each) for each in scripted.reducer.snapshot.topics}
+        self._tracks = {each.name: TopicRateTracker(each) for each in scripted.reducer.snapshot.topics}
         self._epoch = 1
 
     @property
-    def picture(self) -> ClusterPicture:
+    def picture(self) -> ClusterState:
         """What the screen would get."""
         reducer, now = self.scripted.reducer, self.scripted.now
         rates = self.rates.snapshot(now, now, own=None, active_period_s=1.0)
-        return prepared(ClusterPicture(reducer.snapshot, rates, timeline=reducer.timeline.view))
+        return precompute_totals(ClusterState(reducer.snapshot, rates, timeline=reducer.timeline.view))
 
     def fault(self, number: int) -> None:
         """A broker dies, is missed, comes back, catches up, and leads again; the controller moves with it."""
@@ -112,7 +112,7 @@ def _from(first: int) -> tuple[int, ...]:
 
 
 def _with(state: TopicState, rows: list[Partition]) -> TopicState:
-    return replace(state, table=table_of(rows))
+    return replace(state, table=build_table(rows))
 
 
 def _caught_up(state: TopicState, broker: int) -> TopicState:

@@ -17,10 +17,10 @@ from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import OffsetSpec
-from ktui.adapters.cluster.partitions import Partition, table_of
+from ktui.adapters.cluster.partitions import Partition, build_table
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectionBroke
+from ktui.adapters.common.errors import ConnectionLostError
 from tests.adapters.client.connections.scripted_link import Sent, response
 from tests.adapters.records.reading.made_batches import Made, batch
 
@@ -133,7 +133,7 @@ class LogCluster:
             Partition(index, log.leader, log.leader_epoch, BROKERS, BROKERS, (), -1)
             for index, log in enumerate(self.topics[name])
         ]
-        return Topic(name, self.topic_ids[name], False, table_of(rows))
+        return Topic(name, self.topic_ids[name], False, build_table(rows))
 
     def throttle(self, seconds: float) -> None:
         self.throttled_until = asyncio.get_running_loop().time() + seconds
@@ -146,7 +146,7 @@ class LogCluster:
     async def respond(self, broker: int, api: int, request: Any, timeout_s: float) -> Mapping[str, Any]:
         await asyncio.sleep(0)
         if broker in self.unreachable:
-            raise ConnectionBroke(f"broker {broker} closed the connection")
+            raise ConnectionLostError(f"broker {broker} closed the connection")
         if api == ApiKey.METADATA:
             return self._metadata(request)
         if api == ApiKey.LIST_OFFSETS:
@@ -157,7 +157,7 @@ class LogCluster:
             action()
         if broker in self.silent:
             await asyncio.sleep(timeout_s)
-            raise ConnectionBroke(f"broker {broker} did not respond within {timeout_s:g} s")
+            raise ConnectionLostError(f"broker {broker} did not respond within {timeout_s:g} s")
         return await self._fetch(broker, request)
 
     def _metadata(self, request: Any) -> Mapping[str, Any]:

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.recordings.folders.tape import tape_of
+from ktui.adapters.recordings.folders.tape import open_directory_tape
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.sandbox.cluster import Sandbox
@@ -62,6 +62,6 @@ def recording(sandbox: Sandbox, path: Path, *more: str) -> Iterator[Recorder]:
 
 def end_of(path: Path, *, with_past: bool = True) -> Player:
     """The last that was recorded, in a file or a folder."""
-    player = Player(tape_of(path) if path.is_dir() else Recording(path))
+    player = Player(open_directory_tape(path) if path.is_dir() else Recording(path))
     player.seek(player.tape.ends_at, with_past=with_past)
     return player

@@ -2,13 +2,13 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.tui.actions.page_stack import PageStack, Place, ScreenName
+from ktui.tui.actions.page_stack import Location, PageStack, ScreenName
 from ktui.tui.console.settings import ConsoleSettings
 
 TOPICS, ORDERS, BROKER = (
-    Place(ScreenName.TOPICS),
-    Place(ScreenName.TOPIC, "orders"),
-    Place(ScreenName.BROKER, 2),
+    Location(ScreenName.TOPICS),
+    Location(ScreenName.TOPIC, "orders"),
+    Location(ScreenName.BROKER, 2),
 )
 
 
@@ -27,7 +27,7 @@ def test_the_way_back() -> None:
 def test_a_screen_by_its_number_begins_anew() -> None:
     stack = PageStack(TOPICS)
     stack.go(ORDERS)
-    stack.start(Place(ScreenName.PROBLEMS))
+    stack.start(Location(ScreenName.PROBLEMS))
     assert not stack.can_go_back
 
 
@@ -35,15 +35,15 @@ def test_a_place_that_is_no_more() -> None:
     stack = PageStack(TOPICS)
     stack.go(ORDERS)
     stack.go(BROKER)
-    stack.go(Place(ScreenName.TOPIC, "orders", "configuration"))
+    stack.go(Location(ScreenName.TOPIC, "orders", "configuration"))
     stack.forget(ORDERS)
     assert stack.here == BROKER
     assert stack.back() == TOPICS
 
 
 def test_the_first_place() -> None:
-    assert ConsoleSettings("x").initial_location == Place(ScreenName.OVERVIEW)
-    assert ConsoleSettings("x", first_screen="problems").initial_location == Place(ScreenName.PROBLEMS)
+    assert ConsoleSettings("x").initial_location == Location(ScreenName.OVERVIEW)
+    assert ConsoleSettings("x", first_screen="problems").initial_location == Location(ScreenName.PROBLEMS)
     assert ConsoleSettings("x", first_topic="orders").initial_location == ORDERS
     with pytest.raises(ValueError, match="nonsense"):
         _ = ConsoleSettings("x", first_screen="nonsense").initial_location

@@ -8,8 +8,13 @@ from pathlib import Path
 import click
 import pytest
 
-from ktui.adapters.changes.registry import BY_NAME
-from ktui.tui.actions.permissions import DESCRIBE_CLUSTER, SEEING, changing, document
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.tui.actions.permissions import (
+    DESCRIBE_CLUSTER,
+    READ_ACCESS,
+    documented_changes,
+    permissions_markdown,
+)
 from ktui.tui.actions.screens import SCREENS
 from ktui.tui.cli.root import LazyGroup, command_line
 from ktui.tui.views.help.view import permissions_lines
@@ -24,11 +29,11 @@ NEEDED = re.compile(r'needs[ =]+f?"?((?:\w+) on (?:Cluster|topic|group|the topic
 
 def test_the_manual_is_made_from_it() -> None:
     """`python3 dev.py man` mends it."""
-    assert (ROOT / "docs" / "permissions.md").read_text() == document()
+    assert (ROOT / "docs" / "permissions.md").read_text() == permissions_markdown()
 
 
 def test_every_screen_is_named() -> None:
-    known = {use.name for use in SEEING}
+    known = {use.name for use in READ_ACCESS}
     for screen in SCREENS:
         assert screen.needs
         assert set(screen.needs) <= known
@@ -50,22 +55,24 @@ def test_every_command_that_talks_to_a_cluster_is_named() -> None:
         if name not in WITHOUT_CLUSTER
         for below in (_shown(command) if isinstance(command, click.Group) else [""])
     }
-    told = [*(use.shell for use in SEEING), *(use.commands for use in changing())]
+    told = [*(use.shell for use in READ_ACCESS), *(use.commands for use in documented_changes())]
     named = {" ".join(word for word in shell.split() if word[:1] != "-") for each in told for shell in each}
     assert named == words
 
 
-@pytest.mark.parametrize("name", BY_NAME)
+@pytest.mark.parametrize("name", OPERATIONS_BY_NAME)
 def test_a_change_needs_no_more_than_the_manual_says(name: str) -> None:
-    told = {grant.text for use in BY_NAME[name].uses for grant in use.rights}
-    for need in BY_NAME[name].required_permissions(EXAMPLES[name].change):
+    told = {grant.text for use in OPERATIONS_BY_NAME[name].uses for grant in use.rights}
+    for need in OPERATIONS_BY_NAME[name].required_permissions(EXAMPLES[name].change):
         enough = [f"{right.operation} on {right.kind.value.title()}" for right in need.any_of]
         assert ", or ".join(enough) in told
 
 
 def test_every_right_that_the_code_names_is_in_it() -> None:
-    known = {grant.text for use in SEEING for grant in (*use.needs, *((use.instead,) if use.instead else ()))}
-    known |= {grant.text.partition(",")[0] for use in changing() for grant in use.rights}
+    known = {
+        grant.text for use in READ_ACCESS for grant in (*use.needs, *((use.instead,) if use.instead else ()))
+    }
+    known |= {grant.text.partition(",")[0] for use in documented_changes() for grant in use.rights}
     for path in (ROOT / "adapters").rglob("*.py"):
         for right in NEEDED.findall(path.read_text()):
             operation, _, kind = right.replace("the ", "").partition(" on ")
@@ -79,8 +86,8 @@ def count_entries(*, with_changes: bool) -> int:
 
 def test_the_help_lists_everything_that_needs_a_right() -> None:
     lines = ["".join(run.text for run in line) for line in permissions_lines()]
-    seen = sum(bool(use.needs) for use in SEEING)
-    assert count_entries(with_changes=True) == seen + sum(bool(use.rights) for use in changing())
+    seen = sum(bool(use.needs) for use in READ_ACCESS)
+    assert count_entries(with_changes=True) == seen + sum(bool(use.rights) for use in documented_changes())
     assert max(map(len, lines)) <= WIDTH
     assert any(DESCRIBE_CLUSTER.text in line for line in lines)
     assert count_entries(with_changes=False) == seen

@@ -6,7 +6,7 @@ import pytest
 
 from ktui.tui.actions.commands import BY_NAME, COMMANDS
 from ktui.tui.actions.screens import BY_NAME as SCREENS
-from ktui.tui.actions.search import by_synonym, search
+from ktui.tui.actions.search import find_by_synonym, search
 
 FIRST_RESULT = {
     "groups": ("lag", "consumer lag", "consumers", "cg", "list consumer groups"),
@@ -51,7 +51,7 @@ def test_a_change_without_a_plan_is_found_only_by_its_own_name() -> None:
     assert search("restart connector")[0].command is restart
     for query in ("rolling restart", "restart broker", "failed tasks", "restrat"):
         assert restart not in [each.command for each in search(query)]
-    assert by_synonym("restart connector") is None
+    assert find_by_synonym("restart connector") is None
 
 
 def test_commands_of_one_screen_say_which_screen() -> None:

@@ -9,7 +9,7 @@ import pytest
 from textual import events
 from textual.command import CommandPalette
 
-from ktui.adapters.changes.admin import Defaults
+from ktui.adapters.changes.admin import TopicDefaults
 from ktui.tui.views.topics import changes as topic_changes
 from ktui.widgets.forms.form import FormScreen
 from tests.tui.builders import kraft, small
@@ -102,9 +102,9 @@ async def test_the_palette_makes_a_new_topic_whatever_is_under_the_cursor() -> N
 @pytest.mark.thorough_cases("n42")
 @pytest.mark.parametrize("impatience", ["", "n42"])
 async def test_escape_gives_up_a_dialog_that_does_not_come(monkeypatch: Any, impatience: str) -> None:
-    async def never(state: object) -> Defaults:
+    async def never(state: object) -> TopicDefaults:
         await asyncio.Event().wait()
-        return Defaults()
+        return TopicDefaults()
 
     monkeypatch.setattr(topic_changes, "_fetch_defaults", never)
     async with console(small()) as ui:

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.tui.actions.command_kinds import NotUnderstood
-from ktui.tui.application.command_line import COMPLETIONS, completions, parse
+from ktui.tui.actions.command_kinds import CommandError
+from ktui.tui.application.command_line import MAX_COMPLETIONS, completions, parse
 from ktui.tui.views.table_view import TableView
 from tests.tui.builders import kraft, large, small, topic
 from tests.tui.harness import console
@@ -58,7 +58,7 @@ def test_commands(text: str, name: str, argument: str) -> None:
     ],
 )
 def test_what_is_not_understood(text: str, part: str) -> None:
-    with pytest.raises(NotUnderstood) as caught:
+    with pytest.raises(CommandError) as caught:
         parse(text)
     assert part in str(caught.value)
 
@@ -114,7 +114,7 @@ async def test_the_word_of_a_key_does_what_the_key_does() -> None:
 def test_completion_among_many_topics_looks_at_few() -> None:
     found = completions("topic topic-0409", large(66_667, 3), may_change=True)
     assert found[0] == "topic topic-040900"
-    assert len(found) == COMPLETIONS
+    assert len(found) == MAX_COMPLETIONS
 
 
 def test_names_that_cannot_be_typed_are_not_offered() -> None:

@@ -6,11 +6,11 @@ import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.live.problems import ProblemDetector
 from ktui.tui.application import first_picture
-from ktui.tui.application.first_picture import FirstPicture
-from ktui.tui.text.header import Surroundings, age_line
+from ktui.tui.application.first_picture import StartupPreview
+from ktui.tui.text.header import HeaderContext, age_line
 from ktui.tui.tty.charset import Charset
 from tests.support.programs.emulator import Emulator
 from tests.tui.builders import NOW, small, without_broker_2
@@ -29,9 +29,9 @@ def drawn(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 def take(
     snapshot: ClusterSnapshot, size: tuple[int, int], *, has_topics: bool = True, has_colours: bool = True
 ) -> None:
-    around = Surroundings("local", age=age_line(0.0, 1.0))
-    FirstPicture(around, size, has_topics=has_topics, has_colours=has_colours).take(
-        ClusterPicture(snapshot, problems=ProblemWatch().check(snapshot, now=NOW))
+    around = HeaderContext("local", age=age_line(0.0, 1.0))
+    StartupPreview(around, size, has_topics=has_topics, has_colours=has_colours).take(
+        ClusterState(snapshot, problems=ProblemDetector().check(snapshot, now=NOW))
     )
 
 
@@ -68,12 +68,12 @@ def test_other_screens_begin_with_the_header_only(drawn: list[str]) -> None:
 
 
 def test_it_waits_for_brokers_and_is_drawn_once(drawn: list[str]) -> None:
-    picture = FirstPicture(Surroundings("local"), (80, 24), has_topics=True, has_colours=True)
-    picture.take(ClusterPicture())
-    picture.take(ClusterPicture(replace(small(), brokers_loaded=False)))
+    picture = StartupPreview(HeaderContext("local"), (80, 24), has_topics=True, has_colours=True)
+    picture.take(ClusterState())
+    picture.take(ClusterState(replace(small(), brokers_loaded=False)))
     assert drawn == []
-    picture.take(ClusterPicture(small()))
-    picture.take(ClusterPicture(without_broker_2(small())))
+    picture.take(ClusterState(small()))
+    picture.take(ClusterState(without_broker_2(small())))
     assert len(drawn) == 1
 
 
@@ -83,7 +83,7 @@ def test_no_colours_where_none_are_wanted(drawn: list[str]) -> None:
 
 
 def test_none_where_not_all_signs_can_be_shown() -> None:
-    made = first_picture.first_picture(
+    made = first_picture.create_startup_preview(
         ConnectionConfig(), "local", Charset.ASCII, is_locked=False, has_topics=True
     )
     assert made is None

@@ -11,15 +11,15 @@ from textual.command import Hit
 
 from ktui.tui.actions.commands import COMMANDS
 from ktui.tui.actions.page_stack import ScreenName
-from ktui.tui.application.bindings import palette
-from ktui.tui.application.palette import MOST, TopicsInPalette, topics_with
+from ktui.tui.application.bindings import palette_entries
+from ktui.tui.application.palette import MAX_TOPIC_RESULTS, TopicProvider, search_topics
 from tests.tui.builders import kraft, large, small, topic
 from tests.tui.harness import console
 
 
 async def test_everything_that_is_offered_is_found() -> None:
     async with console(small()) as shown:
-        titles = [each.title for each in palette(shown.app.dispatch)]
+        titles = [each.title for each in palette_entries(shown.app.dispatch)]
         offered = shown.app.dispatch.offered()
         for command in COMMANDS:
             if command.name in offered and (command.keys or command.words):
@@ -29,7 +29,7 @@ async def test_everything_that_is_offered_is_found() -> None:
 @pytest.mark.thorough
 async def test_a_command_that_needs_a_word_more_is_typed_as_far_as_that() -> None:
     async with console(small()) as shown:
-        entries = {each.title: each.callback for each in palette(shown.app.dispatch)}
+        entries = {each.title: each.callback for each in palette_entries(shown.app.dispatch)}
         entries["broker ID  (:broker)"]()
         await shown.settle()
         assert shown.app.command_bar.text == "broker "
@@ -69,14 +69,14 @@ async def test_a_topic_is_found_by_a_part_of_its_name_and_opened() -> None:
 @pytest.mark.thorough
 async def test_enter_waits_for_what_is_searched(monkeypatch: pytest.MonkeyPatch) -> None:
     may_find = asyncio.Event()
-    search = TopicsInPalette.search
+    search = TopicProvider.search
 
-    async def slowly(self: TopicsInPalette, query: str) -> AsyncIterator[Hit]:
+    async def slowly(self: TopicProvider, query: str) -> AsyncIterator[Hit]:
         await may_find.wait()
         async for hit in search(self, query):
             yield hit
 
-    monkeypatch.setattr(TopicsInPalette, "search", slowly)
+    monkeypatch.setattr(TopicProvider, "search", slowly)
     async with console(small()) as shown:
         for key in ("ctrl+p", *"yment", "enter"):
             shown.app.post_message(events.Key(key, key if len(key) == 1 else None))
@@ -102,12 +102,12 @@ async def test_what_enter_would_run_is_marked_without_colours(monkeypatch: pytes
 
 def test_topics_that_begin_with_the_part_come_first_and_there_are_not_too_many() -> None:
     names = ("a.orders", "orders", "orders.dead", "payments", "x\x1borders")
-    assert topics_with(kraft(map(topic, names)), "orders") == [
+    assert search_topics(kraft(map(topic, names)), "orders") == [
         "orders",
         "orders.dead",
         "a.orders",
         "x\x1borders",
     ]
-    assert topics_with(small(), "") == []
-    assert len(topics_with(large(30_000, 1), "topic-")) == MOST
-    assert topics_with(large(30_000, 1), "topic-02999")[0] == "topic-029990"
+    assert search_topics(small(), "") == []
+    assert len(search_topics(large(30_000, 1), "topic-")) == MAX_TOPIC_RESULTS
+    assert search_topics(large(30_000, 1), "topic-02999")[0] == "topic-029990"

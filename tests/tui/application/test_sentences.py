@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui.tui.application.sentences import KEPT_S, READ_S, REFUSED
+from ktui.tui.application.sentences import MIN_DISPLAY_S, PERSISTENT_TIMEOUT_S, REFUSED
 from tests.tui.builders import small
 from tests.tui.harness import console
 
@@ -13,10 +13,10 @@ async def test_a_refusal_stays_until_it_was_read() -> None:
         await ui.type("nonsense")
         await ui.press("enter")
         (refusal,) = ui.app._notifications
-        assert (refusal.title, refusal.severity, refusal.timeout) == (REFUSED, "error", KEPT_S)
+        assert (refusal.title, refusal.severity, refusal.timeout) == (REFUSED, "error", PERSISTENT_TIMEOUT_S)
         await ui.press("3")
         assert refusal in ui.app._notifications, "a key that was on its way is not a sign that it was read"
-        refusal.raised_at -= READ_S
+        refusal.raised_at -= MIN_DISPLAY_S
         await ui.press("2")
         assert refusal not in ui.app._notifications
 
@@ -35,7 +35,7 @@ async def test_a_change_that_failed_meanwhile_outlasts_keys_and_refusals() -> No
         ui.app.say("Copied.")
         await ui.settle()
         for standing in ui.app._notifications:
-            standing.raised_at -= READ_S
+            standing.raised_at -= MIN_DISPLAY_S
         await ui.press("3")
         ui.app.refuse("No.")
         await ui.settle()

@@ -5,29 +5,29 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.rates.exact import BrokerRates
-from ktui.adapters.rates.keys import BytesRate, Method
+from ktui.adapters.rates.keys import BytesRate, RateMethod
 from ktui.adapters.rates.meter import OwnTraffic
-from ktui.adapters.rates.view import EMPTY_VIEW
-from ktui.tui.cells.byte_rates import bytes_cell, bytes_words
-from ktui.tui.cells.rates import RateLook, common_top
-from ktui.tui.lists.slices import at_once
-from ktui.tui.lists.topic_order import ordered
+from ktui.adapters.rates.view import EMPTY_RATES
+from ktui.tui.cells.byte_rates import bytes_cell, format_byte_rate
+from ktui.tui.cells.rates import RateRenderer, shared_scale_max
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.lists.topic_order import sort_topics
 from ktui.tui.text.formats import rate
-from ktui.tui.text.header import Surroundings, segments
-from ktui.tui.text.rates_help import rates_lines
-from ktui.tui.text.times import Times
+from ktui.tui.text.header import HeaderContext, header_segments
+from ktui.tui.text.rates_help import throughput_help_lines
+from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.brokers import rows as brokers
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
 from ktui.tui.views.partitions import rows as partitions
-from ktui.tui.views.partitions.rows import PartitionLook, partition_row
-from ktui.tui.views.topic.facts import facts
+from ktui.tui.views.partitions.rows import PartitionRowContext, partition_row
+from ktui.tui.views.topic.facts import summary_lines
 from ktui.tui.views.topics import rows as topics
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, partition, small, topic
 from tests.tui.made_up_rates import busy, rates
 
-UTC = Times(is_utc=True)
-LOOK = RateLook(busy(), 8)
+UTC = TimeFormatter(is_utc=True)
+LOOK = RateRenderer(busy(), 8)
 
 
 @pytest.mark.parametrize(
@@ -45,54 +45,54 @@ def test_numbers(value: float | None, text: str) -> None:
 def test_a_cell_is_a_number_and_a_sparkline_in_which_a_gap_is_no_zero() -> None:
     assert plain(LOOK.cell("payments")) == "  8.1k     ▅█·█"
     assert plain(LOOK.cell("audit.log")) == "     ?         "
-    assert plain(RateLook(busy()).cell("orders")) == "3.9k"
+    assert plain(RateRenderer(busy()).cell("orders")) == "3.9k"
 
 
 def test_what_does_not_move_has_no_line() -> None:
-    grown = [RateLook(rates({"a": (0.0,) * seconds}), 8).cell("a") for seconds in range(1, 10)]
+    grown = [RateRenderer(rates({"a": (0.0,) * seconds}), 8).cell("a") for seconds in range(1, 10)]
     assert [plain(cell) for cell in grown] == ["     0         "] * 9
-    assert plain(RateLook(rates({"a": (0.0, 5.0, 0.0)}), 8).cell("a")) == "     0      ▁█▁"
+    assert plain(RateRenderer(rates({"a": (0.0, 5.0, 0.0)}), 8).cell("a")) == "     0      ▁█▁"
 
 
 def test_one_scale_for_all() -> None:
-    top = common_top(busy(), ("payments", "orders", "nobody"), 8)
+    top = shared_scale_max(busy(), ("payments", "orders", "nobody"), 8)
     assert top == 8_100
-    assert plain(RateLook(busy(), 8, top).cell("orders")) == "  3.9k     ▅▅▅▅"
+    assert plain(RateRenderer(busy(), 8, top).cell("orders")) == "  3.9k     ▅▅▅▅"
     assert plain(LOOK.cell("orders")) == "  3.9k     ████"
-    assert common_top(busy(), ("invoices",), 8) is None
+    assert shared_scale_max(busy(), ("invoices",), 8) is None
 
 
 def test_estimates_are_marked_and_counters_are_not() -> None:
-    estimate = BytesRate(1.2 * 1024**2, Method.LOG_GROWTH)
+    estimate = BytesRate(1.2 * 1024**2, RateMethod.LOG_GROWTH)
     assert plain(bytes_cell(estimate)) == "1.2M est."
-    assert plain(bytes_cell(estimate._replace(method=Method.METRICS))) == "1.2M"
+    assert plain(bytes_cell(estimate._replace(method=RateMethod.METRICS))) == "1.2M"
     assert plain(bytes_cell(None)) == "?"
     assert plain(bytes_cell(estimate._replace(per_s=0.0))) == "0"
-    assert bytes_words(estimate) == "1.2 MiB/s est."
-    assert bytes_words(BytesRate(12.0, Method.METRICS)) == "12 bytes/s"
+    assert format_byte_rate(estimate) == "1.2 MiB/s est."
+    assert format_byte_rate(BytesRate(12.0, RateMethod.METRICS)) == "12 bytes/s"
 
 
 def test_rows_carry_rates() -> None:
-    row = topics.topic_row(topic("orders"), topics.TopicLook(rates=LOOK))
+    row = topics.topic_row(topic("orders"), topics.TopicRowContext(rates=LOOK))
     assert [plain(cell) for cell in row.cells][5:7] == ["  3.9k     ████", "381K est."]
-    gone = topics.gone_row("x")
+    gone = topics.deleted_topic_row("x")
     assert len(gone.cells) == len(row.cells) == len(topics.COLUMNS)
-    one = partition_row(topic("orders"), partition(0, [1]), PartitionLook(rates=RateLook(busy())))
+    one = partition_row(topic("orders"), partition(0, [1]), PartitionRowContext(rates=RateRenderer(busy())))
     assert plain(one.cells[[spec.key for spec in partitions.COLUMNS].index("rate")]) == "650"
-    line = facts(small(), topic("orders"), LOOK)[-1]
+    line = summary_lines(small(), topic("orders"), LOOK)[-1]
     assert plain(line) == "3.9k msg/s     ████   381 KiB/s est.   100 bytes per record"
 
 
 def test_topics_by_rate_leave_the_unknown_to_the_end() -> None:
     key = topics.sort_key("rate", {}, busy())
-    index = at_once(ordered(small().topics, key, is_reversed=False))
+    index = run_steps_sync(sort_topics(small().topics, key, is_reversed=False))
     names = [index.name_at(row) for row in range(index.count)]
     assert names == ["payments", "orders", "invoices", "audit.log", "__consumer_offsets"]
 
 
 def test_brokers_by_rate_and_with_their_own_counters() -> None:
     counters = {1: BrokerRates(0.0, 2_048.0, 4_096.0, {}, {}, 0.97)}
-    look = RateLook(busy(exact=counters), 8)
+    look = RateRenderer(busy(exact=counters), 8)
     rows = brokers.rows(small(), UTC, NOW, ("rate", False), look=look)
     assert [row.key for row in rows] == [1, 2, 3]
     columns = brokers.columns(8, has_counters=True)
@@ -103,16 +103,16 @@ def test_brokers_by_rate_and_with_their_own_counters() -> None:
 
 
 def test_the_header_has_the_rate_where_it_is_known() -> None:
-    made = segments(small(), Surroundings("local", rates=busy()))
+    made = header_segments(small(), HeaderContext("local", rates=busy()))
     assert "12.0k msg/s" in [plain(s.runs) for s in made]
-    assert "/s" not in "".join(plain(s.runs) for s in segments(small(), Surroundings("local")))
-    unknown = segments(small(), Surroundings("local", rates=replace(busy(), samples={})))
+    assert "/s" not in "".join(plain(s.runs) for s in header_segments(small(), HeaderContext("local")))
+    unknown = header_segments(small(), HeaderContext("local", rates=replace(busy(), samples={})))
     assert any(plain(s.runs) == "? msg/s" for s in unknown)
 
 
 def test_the_help_says_what_counts_and_what_it_costs() -> None:
     view = busy(own=OwnTraffic(3.2, 12_000.0), shortened="Less than a day is kept.", active_period_s=3.0)
-    words = " ".join(plain(line).strip() for line in rates_lines(view))
+    words = " ".join(plain(line).strip() for line in throughput_help_lines(view))
     for part in (
         "Transaction markers",
         "never negative",
@@ -123,6 +123,6 @@ def test_the_help_says_what_counts_and_what_it_costs() -> None:
         assert part in words
     assert "Less than a day is kept." in words
     assert "No history for" not in words
-    crowded = " ".join(plain(line).strip() for line in rates_lines(busy(pins_left_out=1_200)))
+    crowded = " ".join(plain(line).strip() for line in throughput_help_lines(busy(pins_left_out=1_200)))
     assert "No history for 1,200 partitions: at most 5,000 can be charted or marked." in crowded
-    assert "ktui itself" not in " ".join(plain(line) for line in rates_lines(EMPTY_VIEW))
+    assert "ktui itself" not in " ".join(plain(line) for line in throughput_help_lines(EMPTY_RATES))

@@ -13,7 +13,7 @@ from platformdirs import user_config_path
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
 from ktui.tui.cli import console
-from ktui.tui.cli.choose_cluster import Ask
+from ktui.tui.cli.choose_cluster import ClusterPicker
 from ktui.tui.cli.options import add_connection_options
 from ktui.tui.connect.choices import UseProfile, UseTarget
 
@@ -21,13 +21,13 @@ TYPED = ConnectionConfig(bootstrap_servers=(Address("other", 9092),))
 
 
 @pytest.fixture
-def ask_of(monkeypatch: pytest.MonkeyPatch) -> Callable[..., Ask | None]:
+def ask_of(monkeypatch: pytest.MonkeyPatch) -> Callable[..., ClusterPicker | None]:
     """How a console that is started with these words lets another cluster be chosen; TYPED is."""
     form = SimpleNamespace(run=lambda: UseTarget(TYPED), failure=None)
     monkeypatch.setattr("ktui.tui.connect.app.ConnectApp", lambda *_, **__: form)
-    given: list[Ask | None] = []
+    given: list[ClusterPicker | None] = []
 
-    def run_console(_: ConnectionConfig, *, ask: Ask | None, **__: Any) -> int:
+    def run_console(_: ConnectionConfig, *, ask: ClusterPicker | None, **__: Any) -> int:
         given.append(ask)
         return 0
 
@@ -38,14 +38,16 @@ def ask_of(monkeypatch: pytest.MonkeyPatch) -> Callable[..., Ask | None]:
     def opened(**options: Any) -> None:
         console.console(options)
 
-    def started(*words: str) -> Ask | None:
+    def started(*words: str) -> ClusterPicker | None:
         opened.main(["-b", "one:9092", *words], standalone_mode=False)
         return given.pop()
 
     return started
 
 
-def test_what_guards_the_first_cluster_guards_a_typed_one(ask_of: Callable[..., Ask | None]) -> None:
+def test_what_guards_the_first_cluster_guards_a_typed_one(
+    ask_of: Callable[..., ClusterPicker | None],
+) -> None:
     ask = ask_of("--read-only", "--expect-cluster-id", "abc")
     assert ask is not None
     chosen = ask(None)
@@ -54,7 +56,7 @@ def test_what_guards_the_first_cluster_guards_a_typed_one(ask_of: Callable[..., 
 
 
 def test_the_metadata_log_of_a_typed_cluster_is_followed_where_that_is_asked_for(
-    ask_of: Callable[..., Ask | None],
+    ask_of: Callable[..., ClusterPicker | None],
 ) -> None:
     asks = [ask_of("--live-log"), ask_of()]
     assert [ask(None).live_log for ask in asks if ask is not None] == [True, False]
@@ -73,7 +75,7 @@ expect_cluster_id = "of prod"
 
 @pytest.mark.parametrize("typed", ["--allow-writes", "--expect-cluster-id=abc", "--live-log"])
 def test_what_was_typed_for_one_cluster_does_not_count_for_the_next(
-    ask_of: Callable[..., Ask | None], typed: str, monkeypatch: pytest.MonkeyPatch
+    ask_of: Callable[..., ClusterPicker | None], typed: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     file = user_config_path("ktui", appauthor=False) / "config.toml"
     file.parent.mkdir(parents=True)
@@ -93,7 +95,7 @@ def test_what_was_typed_for_one_cluster_does_not_count_for_the_next(
 
 
 def test_a_page_is_for_one_cluster(
-    ask_of: Callable[..., Ask | None], monkeypatch: pytest.MonkeyPatch
+    ask_of: Callable[..., ClusterPicker | None], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("TEXTUAL_DRIVER", "textual.drivers.web_driver:WebDriver")
     assert ask_of("--read-only") is None

@@ -19,7 +19,7 @@ def nohup() -> Iterator[None]:
 
 @pytest.mark.usefixtures("nohup")
 def test_a_command_under_nohup_outlives_its_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(exits, "leave", sys.exit)
+    monkeypatch.setattr(exits, "exit_process", sys.exit)
     seen: list[object] = []
 
     async def work() -> None:
@@ -35,7 +35,7 @@ def test_a_second_signal_while_the_loop_closes_prints_no_traceback(monkeypatch: 
     """`timeout` signals both the command and its process group."""
     ignored: list[object] = []
     monkeypatch.setattr(sys, "unraisablehook", ignored.append)
-    monkeypatch.setattr(exits, "leave", sys.exit)
+    monkeypatch.setattr(exits, "exit_process", sys.exit)
 
     async def work() -> None:
         loop = asyncio.get_running_loop()

@@ -18,15 +18,15 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.topic_partitions import describe_topic_partitions
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupported
-from ktui.adapters.live.checkup import Reached, check_up
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError
+from ktui.adapters.live.checkup import ConnectionCheck, diagnose_cluster
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.polling.hidden_topics import HiddenTopics
 from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller
-from ktui.tui.cli.cluster.status import verdict
+from ktui.tui.cli.cluster.status import health_exit_code
 from ktui.tui.cli.cluster.status_json import status_document
 from ktui.tui.cli.cluster.status_text import status_lines
-from ktui.tui.cli.exits import Exit, exit_code_of
+from ktui.tui.cli.exits import ExitCode, exit_code_for
 from tests.support.clusters.foreign import BROKERS, CLUSTER_ID, MISSING, OPTIONAL, TOPIC, Foreign, refusing
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
@@ -80,7 +80,7 @@ async def test_the_status_has_a_reason_for_each_thing_that_is_missing(how: int |
     assert document["controller"] is None
     assert any("Controller  unknown: " + controller in line for line in status_lines(snapshot, limit=None))
     assert not snapshot.has_no_controller
-    assert verdict(snapshot) is Exit.DONE
+    assert health_exit_code(snapshot) is ExitCode.DONE
 
 
 @each_way
@@ -97,28 +97,28 @@ async def test_what_is_asked_for_by_name_is_refused_by_name(how: int | None) -> 
                     await answer
                 right = "DescribeConfigs on Cluster" if "Quotas" in request else "Describe on Cluster"
                 assert str(caught.value).startswith(says(how, request, right))
-                kind = AuthorizationError if how == CLUSTER_AUTHORIZATION_FAILED else NotSupported
+                kind = AuthorizationError if how == CLUSTER_AUTHORIZATION_FAILED else NotSupportedError
                 assert isinstance(caught.value, kind)
-                assert exit_code_of(caught.value) == Exit.REFUSED
+                assert exit_code_for(caught.value) == ExitCode.REFUSED
 
 
 async def test_eligible_leaders_are_refused_by_name() -> None:
     with refusing(UNSUPPORTED_VERSION) as server:
         async with open_cluster(target(server)) as cluster:
             link = cluster.pool.bootstrap_link(Lane.READ, timeout_s=10)
-            with pytest.raises(NotSupported, match="does not support DescribeTopicPartitions"):
+            with pytest.raises(NotSupportedError, match="does not support DescribeTopicPartitions"):
                 await describe_topic_partitions(link, TOPIC)
 
 
 @each_way
 async def test_the_doctor_reaches_every_broker_at_the_one_address(how: int | None) -> None:
     with refusing(how) as server:
-        found = [finding async for finding in check_up(target(server))]
-        assert [each.what for each in found if isinstance(each, Reached)] == [
+        found = [finding async for finding in diagnose_cluster(target(server))]
+        assert [each.what for each in found if isinstance(each, ConnectionCheck)] == [
             "bootstrap",
             *(f"broker {broker}" for broker in BROKERS),
         ]
-        assert {each.address for each in found if isinstance(each, Reached)} == {server.address}
+        assert {each.address for each in found if isinstance(each, ConnectionCheck)} == {server.address}
     assert all(finding.is_ok for finding in found)
 
 

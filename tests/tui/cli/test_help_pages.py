@@ -10,11 +10,11 @@ from typing import Any
 import click
 import pytest
 
-from ktui.adapters.changes.registry import BY_NAME
-from ktui.tui.cli.changes.change_command import ChangeCommand, values_given
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
 from ktui.tui.cli.examples import EXAMPLES, example_lines
-from ktui.tui.cli.help_pages import CONNECTION_FLAGS, path_of, summary_of
-from ktui.tui.cli.records.tail import spec_of
+from ktui.tui.cli.help_pages import CONNECTION_FLAGS, command_path, command_summary
+from ktui.tui.cli.records.tail import build_tail_spec
 from ktui.tui.cli.root import command_line
 from tests.tools import manual
 from tests.tui.cli.test_root import ktui
@@ -43,7 +43,8 @@ def walk(context: click.Context) -> Iterator[click.Context]:
 
 
 PAGES = {
-    path_of(page): page for page in walk(click.Context(command_line(), info_name="ktui", terminal_width=78))
+    command_path(page): page
+    for page in walk(click.Context(command_line(), info_name="ktui", terminal_width=78))
 }
 
 
@@ -69,12 +70,12 @@ def check_values(context: click.Context) -> None:
     if given.get("exports"):  # Exporting the current offsets takes no reset target.
         return
     if isinstance(command, ChangeCommand):
-        operation = BY_NAME[command._operation]
+        operation = OPERATIONS_BY_NAME[command._operation]
         if not any(getattr(field, "is_secret", False) for field in operation.fields):
-            values_given(operation, {**REPLACED_FIELDS.get(path_of(context), {}), **given})
+            parse_field_values(operation, {**REPLACED_FIELDS.get(command_path(context), {}), **given})
     elif command.name == "tail":
-        names = spec_of.__annotations__.keys() & given.keys()
-        spec_of(topic=",".join(given["topics"]), **{name: given[name] for name in names})
+        names = build_tail_spec.__annotations__.keys() & given.keys()
+        build_tail_spec(topic=",".join(given["topics"]), **{name: given[name] for name in names})
 
 
 def test_exactly_the_commands_that_run_have_their_own_examples() -> None:
@@ -90,7 +91,7 @@ def test_examples_parse_and_show_their_command(path: str) -> None:
     for line in lines:
         contexts = list(map(parse, invocations(line)))
         assert contexts
-        assert not path or path in map(path_of, contexts)
+        assert not path or path in map(command_path, contexts)
         for context in contexts:
             check_values(context)
 
@@ -106,7 +107,7 @@ def test_a_broken_example_is_detected(line: str) -> None:
 @pytest.mark.parametrize("path", PAGES)
 def test_help_has_an_imperative_summary_then_own_options_then_examples(path: str) -> None:
     page = PAGES[path]
-    summary, text = summary_of(page.command), page.get_help()
+    summary, text = command_summary(page.command), page.get_help()
     assert summary.split()[0].rstrip(",") in VERBS
     assert len(summary) <= 76
     options, _, examples = text.partition("\nExamples:\n")
@@ -129,7 +130,7 @@ def test_the_top_level_help_groups_the_commands_with_their_own_summaries() -> No
     ]
     for path, page in PAGES.items():
         if path and " " not in path:
-            assert f"\n  {path:<10}  {summary_of(page.command)}\n" in text
+            assert f"\n  {path:<10}  {command_summary(page.command)}\n" in text
 
 
 def test_a_group_without_a_subcommand_prints_its_help() -> None:

@@ -12,7 +12,7 @@ from tests.support.patience import PROCESS_PATIENCE_S
 
 PROGRAM = """
 from ktui.tui.cli.exits import run_command
-from ktui.tui.cli.output import Output
+from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.cli.printing import print_lines
 
 async def work():

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from ktui.tui.cli.printing import print_lines, tell_change
+from ktui.tui.cli.printing import print_change_result, print_lines
 from tests.support.patience import PROCESS_PATIENCE_S
 
 FULL = "/dev/full"
@@ -57,7 +57,7 @@ def test_an_outcome_that_nobody_reads_goes_to_standard_error(
     os.close(reader)
     with standard_output(monkeypatch, writer):
         print_lines(["an answer"])
-        tell_change("Created orders.")
+        print_change_result("Created orders.")
     assert capfd.readouterr().err == "ktui: Created orders.\n"
 
 
@@ -65,6 +65,6 @@ def test_an_outcome_is_told_when_the_disk_is_full(
     monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     with standard_output(monkeypatch, os.open(FULL, os.O_WRONLY)):
-        tell_change("Created orders.")
+        print_change_result("Created orders.")
     said = capfd.readouterr().err
     assert said.startswith("ktui: Created orders.\nktui: note: cannot write to standard output: No space")

@@ -9,9 +9,9 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui.tui.cli.console import leave_console
+from ktui.tui.cli.console import exit_console
 from ktui.tui.cli.root import command_line
-from ktui.tui.cli.serve import command_of, serve
+from ktui.tui.cli.serve import serve, visitor_command
 
 NOTHING: Final[dict[str, Any]] = {
     "bootstrap_server": "b1:9092", "zookeeper": None, "profile": None, "read_only": False, "allow_writes": True,
@@ -20,7 +20,7 @@ NOTHING: Final[dict[str, Any]] = {
 
 
 def test_a_visitor_gets_a_read_only_console_of_the_same_cluster() -> None:
-    words = command_of(NOTHING)
+    words = visitor_command(NOTHING)
     assert words[:4] == [sys.executable, "-m", "ktui", "--read-only"]
     assert "--allow-writes" not in words
     assert words[words.index("--bootstrap-server") + 1] == "b1:9092"
@@ -31,7 +31,7 @@ def test_a_profile_that_was_named_is_served_whatever_cluster_the_environment_nam
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     pytest.importorskip("textual_serve")
-    from ktui.tui.cli.page import Page
+    from ktui.tui.cli.page import ConsoleServer
 
     (tmp_path / "ktui").mkdir()
     (tmp_path / "ktui" / "config.toml").write_text('[profiles.a]\nbootstrap_servers = ["b1:9092"]')
@@ -39,7 +39,7 @@ def test_a_profile_that_was_named_is_served_whatever_cluster_the_environment_nam
     monkeypatch.setenv("KTUI_BOOTSTRAP_SERVER", "other:9092")
     monkeypatch.setattr(sys, "stdin", sys.stdin)
     commands: list[str] = []
-    monkeypatch.setattr(Page, "serve", lambda page: commands.append(page.command))
+    monkeypatch.setattr(ConsoleServer, "serve", lambda page: commands.append(page.command))
     serve.main(["-p", "a"], standalone_mode=False)
     assert "--profile a" in commands[0]
     assert "other:9092" not in commands[0]
@@ -48,11 +48,11 @@ def test_a_profile_that_was_named_is_served_whatever_cluster_the_environment_nam
 @pytest.mark.parametrize("before", [0, 5])
 def test_visitors_see_connectors_and_schemas_too(before: int, monkeypatch: pytest.MonkeyPatch) -> None:
     pytest.importorskip("textual_serve")
-    from ktui.tui.cli.page import Page
+    from ktui.tui.cli.page import ConsoleServer
 
     monkeypatch.setattr(sys, "stdin", sys.stdin)
     commands: list[str] = []
-    monkeypatch.setattr(Page, "serve", lambda page: commands.append(page.command))
+    monkeypatch.setattr(ConsoleServer, "serve", lambda page: commands.append(page.command))
     words = ["--kafka-connect", "http://127.0.0.1:1", "--schema-registry", "http://127.0.0.1:2", "--utc"]
     command_line().main(
         [*words[:before], "serve", "-b", "127.0.0.1:3", *words[before:]], standalone_mode=False
@@ -67,6 +67,6 @@ def test_a_server_that_is_gone_is_not_an_error_of_the_console(
 ) -> None:
     monkeypatch.setenv("TEXTUAL_DRIVER", "textual.drivers.web_driver:WebDriver")
     monkeypatch.setattr("ktui.tui.tty.terminal.leave", lambda code, _: sys.exit(code))
-    monkeypatch.setattr("ktui.tui.cli.console.failed_unexpectedly", lambda _: 2)
+    monkeypatch.setattr("ktui.tui.cli.console.report_internal_error", lambda _: 2)
     with pytest.raises(SystemExit, match=f"^{code}$"):
-        leave_console(Mock(failure=error), Mock())
+        exit_console(Mock(failure=error), Mock())

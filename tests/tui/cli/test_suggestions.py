@@ -125,7 +125,7 @@ async def test_names_are_fetched_only_for_a_missing_name(
 
 async def test_a_slow_lookup_is_abandoned(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(missing_names, "_fetch_existing_names", lambda *_: asyncio.Event().wait())
-    monkeypatch.setattr(missing_names, "LOOKUP_S", 0.01)
+    monkeypatch.setattr(missing_names, "LOOKUP_TIMEOUT_S", 0.01)
     with parse(["tail", "ordres"]) as context:
         context.meta[TARGET] = object()
         with pytest.raises(TimeoutError):

@@ -10,7 +10,7 @@ from click.testing import CliRunner
 from platformdirs import user_config_path
 
 from ktui.adapters.authentication.security import SecurityProtocol
-from ktui.adapters.changes.shell import ktui_line
+from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError
@@ -122,7 +122,7 @@ def test_what_leads_to_a_cluster_that_is_not_reached_directly() -> None:
     assert typed.typed_words == ("--via", "nc -x http://***@p {host} {port}")
     assert typed.places == {}
     assert "hunter2" not in f"{told} {typed}"
-    line = ktui_line(["topic", "list"], typed)
+    line = format_ktui_command(["topic", "list"], typed)
     assert line == "ktui topic list --profile far --via 'nc -x http://***@p {host} {port}'"
     of_environment = target("-b", "a:1", KTUI_VIA="http://gate")
     assert of_environment.via is not None
@@ -148,6 +148,6 @@ def test_ways_of_a_profile_that_cannot_be_used(config: Path, setting: str, reaso
 
 def test_a_copied_command_names_the_address_that_was_typed_beside_a_profile() -> None:
     typed = target("-p", "far", "-b", "staging:9092", "-c", "staging.properties")
-    assert ktui_line(["topic", "list"], typed) == (
+    assert format_ktui_command(["topic", "list"], typed) == (
         "ktui topic list --profile far --bootstrap-server staging:9092 --command-config staging.properties"
     )

@@ -8,21 +8,24 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 
-from ktui.adapters.cluster.model import ClusterSnapshot, Fault
-from ktui.adapters.rates.keys import MeasuredRate, Method
-from ktui.adapters.rates.sampling.measure import Measured
+from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
+from ktui.adapters.rates.keys import MeasuredRate, RateMethod
+from ktui.adapters.rates.sampling.measure import ThroughputMeasurement
 from ktui.tui.cli.topics.commands import topic
-from ktui.tui.cli.topics.reading import ListQuestion, list_topics
+from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
 from tests.tui.cli.topics.test_commands import Stage, stage
 
 __all__ = ["stage"]
 
-TOLD = Measured(
+TOLD = ThroughputMeasurement(
     {
-        "orders": MeasuredRate(402.5, 2_048.0, Method.LOG_GROWTH),
+        "orders": MeasuredRate(402.5, 2_048.0, RateMethod.LOG_GROWTH),
         "short": MeasuredRate(None, None, None),
     },
-    (Fault("throughput", "broker 3", "did not answer in 10 s", 2.0), Fault("log dirs", "broker 3", "x", 2.0)),
+    (
+        ReadFailure("throughput", "broker 3", "did not answer in 10 s", 2.0),
+        ReadFailure("log dirs", "broker 3", "x", 2.0),
+    ),
 )
 
 
@@ -30,7 +33,7 @@ TOLD = Measured(
 def seconds(monkeypatch: pytest.MonkeyPatch) -> list[float]:
     asked: list[float] = []
 
-    async def measure(pool: Any, snapshot: ClusterSnapshot, seconds: float) -> Measured:
+    async def measure(pool: Any, snapshot: ClusterSnapshot, seconds: float) -> ThroughputMeasurement:
         asked.append(seconds)
         return TOLD
 
@@ -39,7 +42,7 @@ def seconds(monkeypatch: pytest.MonkeyPatch) -> list[float]:
 
 
 async def test_as_json(stage: Stage, seconds: list[float], capsys: pytest.CaptureFixture[str]) -> None:
-    await list_topics(stage.target, ListQuestion(as_json=True, rates_s=2.0, exclude_internal=True))
+    await list_topics(stage.target, TopicListOptions(as_json=True, rates_s=2.0, exclude_internal=True))
     document = json.loads(capsys.readouterr().out)
     assert seconds == [2.0]
     assert [one["rates"] for one in document["topics"]] == [
@@ -50,7 +53,7 @@ async def test_as_json(stage: Stage, seconds: list[float], capsys: pytest.Captur
 
 
 async def test_for_people(stage: Stage, seconds: list[float], capsys: pytest.CaptureFixture[str]) -> None:
-    await list_topics(stage.target, ListQuestion(rates_s=1.0, exclude_internal=True))
+    await list_topics(stage.target, TopicListOptions(rates_s=1.0, exclude_internal=True))
     told = capsys.readouterr()
     assert [line.split() for line in told.out.splitlines()] == [
         ["TOPIC", "PARTITIONS", "RF", "MIN", "ISR", "SIZE", "MSG/S", "BYTES/S", "HEALTH"],

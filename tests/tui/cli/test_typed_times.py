@@ -10,8 +10,8 @@ import pytest
 
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.tail_start import Since, parse_start
-from ktui.adapters.typed.fields import Now, moment
-from ktui.tui.cli.groups.changing import resets_of
+from ktui.adapters.typed.fields import FieldTimeContext, parse_zoned_timestamp
+from ktui.tui.cli.groups.changing import build_resets
 from tests.adapters.records.filters.test_filter_text import record
 
 AT: Final = "2026-10-25T01:00:00"
@@ -28,7 +28,7 @@ def in_new_york(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
 
 
 def of_a_change(text: str) -> int:
-    return moment(text, Now(lambda: AT_MS)).ms
+    return parse_zoned_timestamp(text, FieldTimeContext(lambda: AT_MS)).ms
 
 
 def of_a_tail(text: str) -> int:
@@ -39,7 +39,7 @@ def of_a_tail(text: str) -> int:
 
 def of_a_group(text: str) -> int:
     where = dict.fromkeys(("to_earliest", "to_latest", "to_offset", "shift_by", "skip_record", "from_file"))
-    return resets_of(["billing"], **where, to_time=text, only=())[0].value
+    return build_resets(["billing"], **where, to_time=text, only=())[0].value
 
 
 @pytest.mark.usefixtures("in_new_york")

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from textual.pilot import Pilot
 
-from ktui.tui.clusters.app import ClustersApp, ListPlace, OpenCluster
+from ktui.tui.clusters.app import ClusterListState, ClustersApp, OpenConsole
 from ktui.tui.connect.choices import KeepCluster, UseTarget
 from ktui.tui.profiles.config import read_config
 from tests.support.clusters.foreign import Foreign
@@ -36,12 +36,12 @@ def locked_out(*names: str) -> list[str]:
 
 
 async def test_one_comes_back_to_where_one_was(knowing: Knowing) -> None:
-    known, place = knowing(*locked_out("eu-1", "eu-2", "us-1")), ListPlace()
+    known, place = knowing(*locked_out("eu-1", "eu-2", "us-1")), ClusterListState()
     app = ClustersApp(known, place)
     async with app.run_test(size=(80, 24)) as pilot:
         await wait_for(app, pilot, "3 unknown")
         await pilot.press("slash", "e", "u", "enter", "j", "j", "enter")
-    assert app.return_value == OpenCluster("eu-2")
+    assert app.return_value == OpenConsole("eu-2")
     app = ClustersApp(known, place, has_way_back=True)
     async with app.run_test(size=(80, 24)) as pilot:
         await wait_for(app, pilot, "▌? eu-2 press enter to log in")
@@ -57,18 +57,18 @@ async def test_one_comes_back_to_where_one_was(knowing: Knowing) -> None:
 
 @pytest.mark.thorough
 async def test_a_cluster_is_opened_by_the_beginning_of_its_name(knowing: Knowing) -> None:
-    app = ClustersApp(knowing(*locked_out("eu-1", "eu-2", "us-1")), ListPlace())
+    app = ClustersApp(knowing(*locked_out("eu-1", "eu-2", "us-1")), ClusterListState())
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("colon", "e", "enter")
         assert app.return_value is None
         await pilot.press("colon", "u", "enter")
-    assert app.return_value == OpenCluster("us-1")
+    assert app.return_value == OpenConsole("us-1")
 
 
 async def test_the_form_asks_for_production_and_keeps_what_the_file_says(knowing: Knowing) -> None:
     known = knowing("# mine\n", *locked_out("a"), "# the end, without a new line")
     before = known.config.path.read_text()
-    app = ClustersApp(known, ListPlace())
+    app = ClustersApp(known, ClusterListState())
     with Foreign() as server:
         async with app.run_test(size=(80, 24)) as pilot:
             await pilot.press("n")

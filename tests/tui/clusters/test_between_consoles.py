@@ -12,9 +12,9 @@ import pytest
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.live.feed import Feed
-from ktui.tui.cli.all_clusters import AllClusters
+from ktui.tui.cli.all_clusters import ClusterSwitcher
 from ktui.tui.cli.root import command_line
-from ktui.tui.cli.target import target_of
+from ktui.tui.cli.target import target_from_options
 from ktui.tui.clusters.app import EditProfile
 from ktui.tui.connect.choices import KeepCluster
 from ktui.tui.tty import terminal
@@ -22,7 +22,7 @@ from tests.support.network.strangers import closed_port
 from tests.tui.clusters.test_known import profile
 
 BY_NAME = ConnectionConfig(name="chosen by name")
-Starting = Callable[..., tuple[AllClusters, dict[str, Any]]]
+Starting = Callable[..., tuple[ClusterSwitcher, dict[str, Any]]]
 
 
 @pytest.fixture
@@ -34,15 +34,15 @@ def starting(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Starti
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
     for name in ("prepare", "favour_the_screen"):
         monkeypatch.setattr(terminal, name, lambda: None)
-    made: list[AllClusters] = []
+    made: list[ClusterSwitcher] = []
 
-    def start(*words: str, keys: tuple[object, ...] = ()) -> tuple[AllClusters, dict[str, Any]]:
+    def start(*words: str, keys: tuple[object, ...] = ()) -> tuple[ClusterSwitcher, dict[str, Any]]:
         """`keys`: what the list ends with, each time that it is shown."""
         context = command_line().make_context("ktui", list(words))
         monkeypatch.setattr(click, "get_current_context", lambda: context)
         wanted = list(keys)
-        monkeypatch.setattr(AllClusters, "_run_list_app", lambda *_, **__: wanted.pop(0))
-        made.append(AllClusters(context.params, lambda current: BY_NAME))
+        monkeypatch.setattr(ClusterSwitcher, "_run_list_app", lambda *_, **__: wanted.pop(0))
+        made.append(ClusterSwitcher(context.params, lambda current: BY_NAME))
         return made[-1], context.params
 
     yield start
@@ -59,7 +59,7 @@ def test_an_option_for_one_cluster_begins_with_the_choice_by_name(
 
 def test_the_way_back_keeps_the_options_of_that_console(starting: Starting) -> None:
     others, given = starting("-p", "prod", "--allow-writes", keys=(KeepCluster(),))
-    target = target_of(given)
+    target = target_from_options(given)
     assert others.choose_next(Feed(target), "") is target
 
 
@@ -71,5 +71,5 @@ def test_the_way_back_takes_what_was_edited_meanwhile(
 
     monkeypatch.setattr("ktui.tui.profiles.editing.edit_profile", edit)
     others, given = starting("-p", "prod", "--allow-writes", keys=(EditProfile("prod"), KeepCluster()))
-    target = others.choose_next(Feed(target_of(given)), "")
+    target = others.choose_next(Feed(target_from_options(given)), "")
     assert (target.name, target.is_read_only, target.allows_writes) == ("prod", True, False)

@@ -15,13 +15,13 @@ import pytest
 
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.live.feed import Feed
-from ktui.adapters.routes.login_turns import turns_at
+from ktui.adapters.routes.login_turns import login_gate_for
 from ktui.adapters.watching import day
-from ktui.adapters.watching.memory import Memory
-from ktui.tui.clusters.glance import Glance, Health
+from ktui.adapters.watching.memory import WatchStateStore
+from ktui.tui.clusters.glance import ClusterHealth, ClusterSummary
 from ktui.tui.clusters.known import KnownClusters
 from ktui.tui.profiles.config import read_config
-from ktui.tui.profiles.opening import profile_target
+from ktui.tui.profiles.opening import profile_connection_config
 from tests.adapters.client.connections.stub import running
 from tests.adapters.client.connections.test_refused_logins import Cluster
 from tests.support.clients.independent import wait_until
@@ -59,7 +59,7 @@ def knowing(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Knowing
         known.stop()
 
 
-def becomes(known: KnownClusters, name: str, fact: Callable[[Glance], bool]) -> Glance:
+def becomes(known: KnownClusters, name: str, fact: Callable[[ClusterSummary], bool]) -> ClusterSummary:
     wait_until(lambda: fact(known.by_name[name].summary(time.time())), PATIENCE_S, f"{name} is as expected")
     return known.by_name[name].summary(time.time())
 
@@ -87,12 +87,15 @@ def test_a_cluster_is_told_while_others_hang_are_dead_or_wait_for_a_secret(
             profile("well", server.address),
         )
         becomes(known, "well", lambda glance: glance.is_answering)
-        assert "refused" in becomes(known, "dead", lambda glance: glance.health is Health.SILENT).reason
-        becomes(known, "typed", lambda glance: glance.health is Health.NEEDS_LOGIN)
         assert (
-            "nowhere" in becomes(known, "broken", lambda glance: glance.health is Health.BAD_PROFILE).reason
+            "refused" in becomes(known, "dead", lambda glance: glance.health is ClusterHealth.SILENT).reason
         )
-        assert known.by_name["waits"].summary(time.time()).health is Health.CONNECTING
+        becomes(known, "typed", lambda glance: glance.health is ClusterHealth.NEEDS_LOGIN)
+        assert (
+            "nowhere"
+            in becomes(known, "broken", lambda glance: glance.health is ClusterHealth.BAD_PROFILE).reason
+        )
+        assert known.by_name["waits"].summary(time.time()).health is ClusterHealth.CONNECTING
         (tmp_path / "never").write_text("")
         assert (known.hidden_profiles, untouched.connected_at) == (["out"], [])
 
@@ -106,7 +109,7 @@ def test_what_was_known_stays_when_it_goes_away_and_is_not_told_as_the_present(k
                 connection.shutdown(socket.SHUT_RDWR)
     known.by_name["a"].refresh(with_login=False)
     gone = becomes(
-        known, "a", lambda glance: len(glance.day.stretches) > 1 and glance.health is Health.SILENT
+        known, "a", lambda glance: len(glance.day.stretches) > 1 and glance.health is ClusterHealth.SILENT
     )
     assert (gone.is_answering, gone.worst, len(gone.picture.snapshot.brokers)) == (False, None, 3)
 
@@ -127,7 +130,7 @@ def test_an_option_for_one_cluster_ends_when_another_is_opened(knowing: Knowing)
     with Foreign() as server:
         profiles = profile("prod", server.address, 'environment = "production"'), profile("b", server.address)
         known = knowing(*profiles)
-        typed = Feed(replace(profile_target(known.config.profile("prod")), allows_writes=True))
+        typed = Feed(replace(profile_connection_config(known.config.profile("prod")), allows_writes=True))
         known.lend(typed, "", has_options=True).take_back()
         assert known.by_name["prod"].summary(time.time()).guard == "changes UNLOCKED"
         assert not feed_of(known, "b").cluster.target.allows_writes
@@ -138,7 +141,9 @@ def test_an_option_for_one_cluster_ends_when_another_is_opened(knowing: Knowing)
 def test_a_profile_with_another_address_is_a_row_of_its_own(knowing: Knowing) -> None:
     with Foreign() as server, Foreign() as other:
         known = knowing(profile("a", server.address))
-        elsewhere = replace(profile_target(known.config.profile("a")), bootstrap_servers=(other.address,))
+        elsewhere = replace(
+            profile_connection_config(known.config.profile("a")), bootstrap_servers=(other.address,)
+        )
         known.lend(Feed(elsewhere), "other:1").take_back()
         assert list(known.by_name) == ["a", "a at other:1"]
 
@@ -146,7 +151,7 @@ def test_a_profile_with_another_address_is_a_row_of_its_own(knowing: Knowing) ->
 def test_the_day_of_a_dead_cluster_goes_on_without_pictures(
     knowing: Knowing, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ktui.tui.clusters.watched.WRITTEN_S", 0.01)
+    monkeypatch.setattr("ktui.tui.clusters.watched.SAVE_INTERVAL_S", 0.01)
     known = knowing(profile("a", closed_port()))
     first = becomes(known, "a", lambda glance: bool(glance.day.stretches)).day.stretches[0]
     becomes(known, "a", lambda glance: glance.day.stretches[0].until > first.until + 0.3)
@@ -168,11 +173,13 @@ def test_only_what_has_changed_in_the_file_is_asked_anew(knowing: Knowing) -> No
 
 def test_the_memory_of_a_watcher_is_read(knowing: Knowing) -> None:
     known = knowing(profile("a", closed_port(), TYPED_PASSWORD))
-    memory = Memory("a")
+    memory = WatchStateStore("a")
     os.close(memory.claim())
-    told = day.Day().with_observation(time.time(), day.State.RED, "broker-missing:1", "broker 1 is missing")
+    told = day.HealthHistory().with_observation(
+        time.time(), day.HealthState.RED, "broker-missing:1", "broker 1 is missing"
+    )
     memory.write(day.FILE, told.document())
-    assert becomes(known, "a", lambda glance: glance.health is Health.RED).watcher == told
+    assert becomes(known, "a", lambda glance: glance.health is ClusterHealth.RED).watcher == told
 
 
 async def test_a_login_that_was_never_accepted_is_tried_again_only_on_request(
@@ -194,7 +201,7 @@ async def test_a_login_that_was_never_accepted_is_tried_again_only_on_request(
                 "a",
                 lambda one: one.trouble == "authentication failed" and cluster.feed is None,
             )
-            assert (glance.health, len(brokers.refused)) == (Health.SILENT, tries)
+            assert (glance.health, len(brokers.refused)) == (ClusterHealth.SILENT, tries)
             cluster.refresh(with_login=False)
             assert cluster.feed is None
             cluster.refresh(with_login=tries == 1)
@@ -204,7 +211,7 @@ def test_asking_one_again_leaves_the_refused_connect_login_of_another_held_back(
     known = knowing(
         *(profile(name, closed_port(), f'kafka_connect = "http://{closed_port()}/{name}"') for name in "ab")
     )
-    own, other = (turns_at(known.config.profile(name).connect[0]).tries for name in "ab")
+    own, other = (login_gate_for(known.config.profile(name).connect[0]).tries for name in "ab")
     for tries in (own, other):
         tries.restore(3, float("inf"))
     becomes(known, "a", lambda glance: bool(glance.day.stretches))
@@ -217,7 +224,7 @@ def test_allow_writes_at_another_address_ends_too_when_another_is_opened(knowing
     known = knowing(profile("a", closed_port(), 'environment = "production"'))
     elsewhere = parse_addresses(closed_port(), "brokers")
     typed = replace(
-        profile_target(known.config.profile("a")), bootstrap_servers=elsewhere, allows_writes=True
+        profile_connection_config(known.config.profile("a")), bootstrap_servers=elsewhere, allows_writes=True
     )
     known.lend(Feed(typed), "other:1", has_options=True).take_back()
     known.lend(feed_of(known, "a"), "")

@@ -6,58 +6,85 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.problems.book import ProblemsView
-from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity
-from ktui.adapters.watching.day import Day, State, Stretch
-from ktui.tui.clusters.day_bar import day_bar, hours
-from ktui.tui.clusters.glance import NEEDS_LOGIN, STATES, Glance, Health, health_of, with_watcher, worst_first
-from ktui.tui.clusters.page import Facts, Scroll, page
-from ktui.tui.clusters.words import meaning, verdict
-from ktui.tui.text.times import Times
+from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.problems.model import (
+    Problem,
+    ProblemImpact,
+    ProblemKind,
+    ProblemSubject,
+    Severity,
+    SuggestedAction,
+)
+from ktui.adapters.watching.day import HealthHistory, HealthPeriod, HealthState
+from ktui.tui.clusters.day_bar import day_bar, hour_labels
+from ktui.tui.clusters.glance import (
+    HISTORY_STATES,
+    NEEDS_LOGIN,
+    ClusterHealth,
+    ClusterSummary,
+    health_from_problems,
+    merge_watcher_history,
+    worst_first,
+)
+from ktui.tui.clusters.page import ClusterListData, ScrollPosition, render_page
+from ktui.tui.clusters.words import status_detail, status_line
+from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import plain
 from ktui.widgets.text.fitting import cell_width
 
 HOUR = 3600.0
 NOW = 20_000 * 24 * HOUR + 12.5 * HOUR
-UTC = Times(is_utc=True)
+UTC = TimeFormatter(is_utc=True)
 STUCK = Problem(
-    Kind.GROUP_STUCK, About(group="invoices"), Severity.RED, NOW - 3 * HOUR, Effect(records=12), Act.WHY
+    ProblemKind.GROUP_STUCK,
+    ProblemSubject(group="invoices"),
+    Severity.RED,
+    NOW - 3 * HOUR,
+    ProblemImpact(records=12),
+    SuggestedAction.WHY,
 )
 MISSING = Problem(
-    Kind.BROKER_MISSING, About(broker=4), Severity.AMBER, NOW - 720, Effect(lack_a_copy=2), Act.START
+    ProblemKind.BROKER_MISSING,
+    ProblemSubject(broker=4),
+    Severity.AMBER,
+    NOW - 720,
+    ProblemImpact(lack_a_copy=2),
+    SuggestedAction.START,
 )
 
 
-def day(*stretches: tuple[float, float, State], key: str | None = None) -> Day:
+def day(*stretches: tuple[float, float, HealthState], key: str | None = None) -> HealthHistory:
     """By hours before now."""
-    return Day(
+    return HealthHistory(
         tuple(
-            Stretch(NOW - since * HOUR, NOW - until * HOUR, state, key, key)
+            HealthPeriod(NOW - since * HOUR, NOW - until * HOUR, state, key, key)
             for since, until, state in stretches
         )
     )
 
 
-def answering(name: str, *problems: Problem, not_known: tuple[str, ...] = ()) -> Glance:
-    view = ProblemsView(problems, not_known)
-    return Glance(name, health_of(view), problems=view, is_answering=True)
+def answering(name: str, *problems: Problem, not_known: tuple[str, ...] = ()) -> ClusterSummary:
+    view = ProblemsSnapshot(problems, not_known)
+    return ClusterSummary(name, health_from_problems(view), problems=view, is_answering=True)
 
 
-def silent(name: str) -> Glance:
-    seen = day((2, 1, State.WELL), (1, 0, State.BLIND))
-    return Glance(name, Health.SILENT, trouble="not responding", reason="h:1: refused", day=seen)
+def silent(name: str) -> ClusterSummary:
+    seen = day((2, 1, HealthState.WELL), (1, 0, HealthState.BLIND))
+    return ClusterSummary(
+        name, ClusterHealth.SILENT, trouble="not responding", reason="h:1: refused", day=seen
+    )
 
 
-def said(glance: Glance) -> str:
-    return plain(verdict(glance, UTC, NOW, 60))
+def said(glance: ClusterSummary) -> str:
+    return plain(status_line(glance, UTC, NOW, 60))
 
 
-def drawn(glances: list[Glance], size: tuple[int, int], selected: str | None = None) -> list[str]:
+def drawn(glances: list[ClusterSummary], size: tuple[int, int], selected: str | None = None) -> list[str]:
     shown = sorted(glances, key=worst_first)
-    facts = Facts(
+    facts = ClusterListData(
         glances, shown, selected or shown[0].name, NOW, UTC, {"problems": "5", "why-here": "W"}.__getitem__
     )
-    lines = page(facts, *size, Scroll())
+    lines = render_page(facts, *size, ScrollPosition())
     assert len(lines) <= size[1]
     return [plain(one.line).rstrip() for one in lines]
 
@@ -88,7 +115,7 @@ def test_of_a_silent_cluster_no_figure_is_told_but_the_last_that_was_known() -> 
 
 def test_what_could_not_be_looked_at_is_not_green() -> None:
     glance = answering("a", not_known=("groups",))
-    assert (glance.health, said(glance)) == (Health.PARTLY_KNOWN, "healthy so far (unknown: groups)")
+    assert (glance.health, said(glance)) == (ClusterHealth.PARTLY_KNOWN, "healthy so far (unknown: groups)")
     assert "all healthy" not in drawn([glance], (80, 23))[0]
 
 
@@ -111,54 +138,78 @@ def test_names_and_reasons_stay_text() -> None:
 
 
 def test_the_bar_tells_the_worst_of_each_hour_and_where_nobody_looked() -> None:
-    watcher = day((20, 10, State.WELL), (10, 9.9, State.RED), (9.9, 6, State.WELL))
-    glance = replace(answering("a", MISSING), watcher=watcher, day=day((2, 0, State.WELL)))
+    watcher = day((20, 10, HealthState.WELL), (10, 9.9, HealthState.RED), (9.9, 6, HealthState.WELL))
+    glance = replace(answering("a", MISSING), watcher=watcher, day=day((2, 0, HealthState.WELL)))
     bar = day_bar(glance, NOW, 24)
     assert (plain(bar), cell_width(bar)) == ("···╌─────────━───╌···╌─━", 24)
-    assert hours(UTC, NOW, 72).split() == ["15:00", "18:00", "21:00", "00:00", "03:00", "06:00", "09:00"]
+    assert hour_labels(UTC, NOW, 72).split() == [
+        "15:00",
+        "18:00",
+        "21:00",
+        "00:00",
+        "03:00",
+        "06:00",
+        "09:00",
+    ]
 
 
 def test_a_time_that_is_only_partly_known_does_not_look_well() -> None:
-    def bar(own: Day, watcher: Day) -> str:
+    def bar(own: HealthHistory, watcher: HealthHistory) -> str:
         return plain(day_bar(replace(answering("a"), day=own, watcher=watcher), NOW, 24))[-4:]
 
-    partly = day((3.5, 2.4, State.WELL), (2.4, 0, State.PARTLY_KNOWN))
-    assert bar(partly, Day()) == "─╌╌╌"
-    assert bar(partly, day((2.4, 0, State.WELL))) == "────", "the watcher saw all of it"
-    half = day((0.25, 0, State.WELL))
+    partly = day((3.5, 2.4, HealthState.WELL), (2.4, 0, HealthState.PARTLY_KNOWN))
+    assert bar(partly, HealthHistory()) == "─╌╌╌"
+    assert bar(partly, day((2.4, 0, HealthState.WELL))) == "────", "the watcher saw all of it"
+    half = day((0.25, 0, HealthState.WELL))
     assert bar(half, half) == "···╌", "two who saw the same half did not see the whole"
-    assert STATES[answering("a", not_known=("groups",)).health] is State.PARTLY_KNOWN
+    assert HISTORY_STATES[answering("a", not_known=("groups",)).health] is HealthState.PARTLY_KNOWN
 
 
 def test_a_watcher_knows_since_when() -> None:
-    own = replace(answering("a"), day=day((0.5, 0, State.WELL)))
+    own = replace(answering("a"), day=day((0.5, 0, HealthState.WELL)))
     assert said(own) == "healthy for 30m+"
-    assert said(with_watcher(own, day((500, 456, State.RED), (456, 0, State.WELL)), NOW)) == "healthy for 19d"
-    assert said(with_watcher(own, day((456, 5, State.WELL)), NOW)) == "healthy for 30m+"  # It runs no more.
+    assert (
+        said(merge_watcher_history(own, day((500, 456, HealthState.RED), (456, 0, HealthState.WELL)), NOW))
+        == "healthy for 19d"
+    )
+    assert (
+        said(merge_watcher_history(own, day((456, 5, HealthState.WELL)), NOW)) == "healthy for 30m+"
+    )  # It runs no more.
     seen_late = answering("a", replace(MISSING, since=NOW - 5, is_at_least=True))
     assert said(seen_late) == "broker 4 is missing"
-    for before in ((2.001, 2, State.WELL), (9, 2, State.RED), (9, 2, State.BLIND)):
-        may_be_older = day(before, (2, 0, State.AMBER), key=MISSING.key)
-        assert said(with_watcher(seen_late, may_be_older, NOW)) == "broker 4 is missing (2h+)"
-    watcher = day((9, 2, State.WELL), (2, 0, State.AMBER), key=MISSING.key)
-    assert said(with_watcher(seen_late, watcher, NOW)) == "broker 4 is missing (2h)"
+    for before in ((2.001, 2, HealthState.WELL), (9, 2, HealthState.RED), (9, 2, HealthState.BLIND)):
+        may_be_older = day(before, (2, 0, HealthState.AMBER), key=MISSING.key)
+        assert said(merge_watcher_history(seen_late, may_be_older, NOW)) == "broker 4 is missing (2h+)"
+    watcher = day((9, 2, HealthState.WELL), (2, 0, HealthState.AMBER), key=MISSING.key)
+    assert said(merge_watcher_history(seen_late, watcher, NOW)) == "broker 4 is missing (2h)"
 
 
 def test_what_we_saw_and_a_watcher_missed_ends_its_time_of_being_well() -> None:
-    own = replace(answering("a"), day=day((3, 2, State.AMBER), (2, 0, State.WELL)))
-    assert said(with_watcher(own, day((456, 0, State.WELL)), NOW)) == "healthy for 2h"
+    own = replace(answering("a"), day=day((3, 2, HealthState.AMBER), (2, 0, HealthState.WELL)))
+    assert said(merge_watcher_history(own, day((456, 0, HealthState.WELL)), NOW)) == "healthy for 2h"
 
 
 def test_a_watcher_is_believed_only_where_we_cannot_know_yet() -> None:
-    watcher = day((1, 0, State.RED), key=STUCK.key)
-    early, late = (replace(answering("a"), day=day((hours, 0, State.WELL))) for hours in (0.01, 1))
-    locked_out = Glance("a", Health.NEEDS_LOGIN, trouble=NEEDS_LOGIN)
-    healths = [with_watcher(one, watcher, NOW).health for one in (early, locked_out, late, silent("a"))]
-    assert healths == [Health.RED, Health.RED, Health.WELL, Health.SILENT]
-    assert meaning(with_watcher(locked_out, watcher, NOW)) == "reported by ktui watch; press enter to log in"
-    assert with_watcher(early, day((1, 0, State.RED), key=MISSING.key), NOW).health is Health.WELL
+    watcher = day((1, 0, HealthState.RED), key=STUCK.key)
+    early, late = (replace(answering("a"), day=day((hours, 0, HealthState.WELL))) for hours in (0.01, 1))
+    locked_out = ClusterSummary("a", ClusterHealth.NEEDS_LOGIN, trouble=NEEDS_LOGIN)
+    healths = [
+        merge_watcher_history(one, watcher, NOW).health for one in (early, locked_out, late, silent("a"))
+    ]
+    assert healths == [ClusterHealth.RED, ClusterHealth.RED, ClusterHealth.WELL, ClusterHealth.SILENT]
+    assert (
+        status_detail(merge_watcher_history(locked_out, watcher, NOW))
+        == "reported by ktui watch; press enter to log in"
+    )
+    assert (
+        merge_watcher_history(early, day((1, 0, HealthState.RED), key=MISSING.key), NOW).health
+        is ClusterHealth.WELL
+    )
 
 
 def test_a_cluster_that_has_just_come_back_is_not_green_while_a_watcher_knows_of_a_stuck_group() -> None:
-    back = replace(answering("a"), day=day((1, 0.01, State.BLIND), (0.01, 0, State.WELL)))
-    assert with_watcher(back, day((1, 0, State.RED), key=STUCK.key), NOW).health is Health.RED
+    back = replace(answering("a"), day=day((1, 0.01, HealthState.BLIND), (0.01, 0, HealthState.WELL)))
+    assert (
+        merge_watcher_history(back, day((1, 0, HealthState.RED), key=STUCK.key), NOW).health
+        is ClusterHealth.RED
+    )

@@ -14,7 +14,7 @@ from textual.pilot import Pilot
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.live.detected_security import DetectedSecurity
-from ktui.tui.cli.choose_cluster import entries
+from ktui.tui.cli.choose_cluster import picker_entries
 from ktui.tui.connect import form
 from ktui.tui.connect.app import ConnectApp
 from ktui.tui.connect.choices import Choice, ChoiceLine, KeepCluster, RunCommand, UseProfile
@@ -27,7 +27,7 @@ def made(tmp_path: Path, text: str = "") -> ConnectApp:
     file = tmp_path / "config.toml"
     file.write_text(text)
     config = read_config(file)
-    return ConnectApp(list(entries(config, None)), file=file, taken=frozenset(config.profiles))
+    return ConnectApp(list(picker_entries(config, None)), file=file, taken=frozenset(config.profiles))
 
 
 def lines(app: ConnectApp) -> str:
@@ -203,7 +203,7 @@ async def test_the_path_of_a_file_will_do(tmp_path: Path) -> None:
 async def test_what_is_no_kafka_is_told_as_that(
     tmp_path: Path, server: Callable[[], Stranger], told: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(form, "PATIENCE_S", 0.3)
+    monkeypatch.setattr(form, "DETECTION_TIMEOUT_S", 0.3)
     app = made(tmp_path)
     with server() as stranger:
         async with app.run_test(size=(80, 24)) as pilot:
@@ -228,7 +228,7 @@ async def test_a_pasted_login_goes_over_no_open_connection_unasked(
     async def find_entrance(*_: object, **__: object) -> DetectedSecurity:
         return DetectedSecurity((Address("127.0.0.1", 1),), has_tls=False, mechanisms=("PLAIN",))
 
-    monkeypatch.setattr(form, "find_entrance", find_entrance)
+    monkeypatch.setattr(form, "detect_security", find_entrance)
     text = "bootstrap.servers=127.0.0.1:1\nsecurity.protocol=SASL_SSL\nsasl.username=ops\nsasl.password=x"
     app = made(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:

@@ -8,7 +8,7 @@ import pytest
 
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.errors import ConfigError
-from ktui.tui.connect.pasted import understood
+from ktui.tui.connect.pasted import parse_connection_text
 
 ONE = "b1:9092"
 TWO = "b1:9092,b2:9092"
@@ -54,14 +54,16 @@ TWO = "b1:9092,b2:9092"
     ],
 )
 def test_ways_of_writing_an_address(text: str, address: str) -> None:
-    assert understood(text) == {"address": address}
+    assert parse_connection_text(text) == {"address": address}
 
 
 @pytest.mark.parametrize(
     "text", ["PLAINTEXT://b1:9092,PLAINTEXT://b2:9092", "INTERNAL://b1:9092,EXTERNAL://b2:9092"]
 )
 def test_listeners_are_taken_as_brokers_name_them(text: str) -> None:
-    assert list(map(str, parse_addresses(understood(text)["address"], "address"))) == TWO.split(",")
+    assert list(map(str, parse_addresses(parse_connection_text(text)["address"], "address"))) == TWO.split(
+        ","
+    )
 
 
 PROPERTIES = """# staging
@@ -84,13 +86,18 @@ FILLED = {
 def test_a_file_or_what_stands_in_it_fills_the_whole_form(tmp_path: Path) -> None:
     file = tmp_path / "client.properties"
     file.write_bytes(PROPERTIES.replace("\n", "\r\n").encode("utf-8-sig"))
-    assert understood(PROPERTIES) == FILLED
-    assert understood(str(file)) == understood(f"'{file}'") == understood(f"file://{file}") == FILLED
+    assert parse_connection_text(PROPERTIES) == FILLED
+    assert (
+        parse_connection_text(str(file))
+        == parse_connection_text(f"'{file}'")
+        == parse_connection_text(f"file://{file}")
+        == FILLED
+    )
 
 
 def test_names_of_other_clients_are_understood() -> None:
     text = "bootstrap.servers: b1:9092\nsasl.mechanisms: PLAIN\nsasl.username: ops\nsasl.password: 's\\e'"
-    assert understood(text) == {
+    assert parse_connection_text(text) == {
         "address": ONE,
         "user": "ops",
         "password": "s\\e",
@@ -102,7 +109,7 @@ def test_a_file_without_brokers_is_told_as_that(tmp_path: Path) -> None:
     file = tmp_path / "notes.txt"
     file.write_text("nothing here")
     with pytest.raises(ConfigError, match="has no bootstrap"):
-        understood(str(file))
+        parse_connection_text(str(file))
 
 
 def test_a_setting_may_go_on_in_the_next_line() -> None:
@@ -110,7 +117,7 @@ def test_a_setting_may_go_on_in_the_next_line() -> None:
     jaas = f'sasl.mechanism=PLAIN\nsasl.jaas.config={module} \\\n  username="ops" \\\n  password="a b=c";'
     filled = {"address": TWO, "user": "ops", "password": "a b=c", "mechanism": "PLAIN"}
     for text in (f"bootstrap.servers=b1:9092,\\\n  b2:9092\n{jaas}", f"bootstrap.servers={TWO}\n{jaas}"):
-        assert understood(text) == understood(text.replace("\n", "\r")) == filled
+        assert parse_connection_text(text) == parse_connection_text(text.replace("\n", "\r")) == filled
 
 
 @pytest.mark.parametrize(
@@ -124,15 +131,15 @@ def test_a_setting_may_go_on_in_the_next_line() -> None:
 )
 def test_settings_never_stand_in_the_field_of_the_address(text: str) -> None:
     with pytest.raises(ConfigError, match="has no broker addresses") as refused:
-        understood(text)
+        parse_connection_text(text)
     assert "hunter2" not in str(refused.value)
 
 
 def test_a_complaint_counts_no_lines_that_nobody_pasted() -> None:
     with pytest.raises(ConfigError, match=r"^pasted text: sasl\.password: sasl\.username must also be set"):
-        understood("# ours\n\n\nsasl.password=x")
+        parse_connection_text("# ours\n\n\nsasl.password=x")
 
 
 def test_the_brokers_of_two_clusters_are_not_joined() -> None:
     with pytest.raises(ConfigError, match="found two clusters, staging:9092 and prod:9092"):
-        understood("a.bootstrap.servers=staging:9092\nb.bootstrap.servers=prod:9092")
+        parse_connection_text("a.bootstrap.servers=staging:9092\nb.bootstrap.servers=prod:9092")

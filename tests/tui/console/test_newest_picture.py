@@ -5,14 +5,14 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.tui.console.newest_picture import LEAST_GAP_S, MOST_GAP_S, NewestPicture, PictureGap
+from ktui.adapters.live.picture import ClusterState
+from ktui.tui.console.newest_picture import MAX_GAP_S, MIN_GAP_S, StateMailbox, UpdateThrottle
 
 
 def test_one_wake_for_many_pictures_and_the_newest_wins() -> None:
     woken: list[int] = []
-    crossing = NewestPicture(lambda: woken.append(1))
-    pictures = [ClusterPicture(ClusterSnapshot(cluster_id=str(number))) for number in range(4)]
+    crossing = StateMailbox(lambda: woken.append(1))
+    pictures = [ClusterState(ClusterSnapshot(cluster_id=str(number))) for number in range(4)]
     for picture in pictures[:3]:
         crossing.put(picture)
     assert woken == [1]
@@ -25,15 +25,15 @@ def test_one_wake_for_many_pictures_and_the_newest_wins() -> None:
 @pytest.mark.parametrize("wakes_always", [False, True])
 def test_nobody_is_woken_for_a_picture_that_is_only_later(wakes_always: bool) -> None:
     woken: list[int] = []
-    crossing = NewestPicture(lambda: woken.append(1), wakes_always=wakes_always)
-    first = ClusterPicture()
+    crossing = StateMailbox(lambda: woken.append(1), wakes_always=wakes_always)
+    first = ClusterState()
     crossing.put(first)
     crossing.take()
     later = replace(first, rates=replace(first.rates, at=5.0))
     crossing.put(later)
     assert len(woken) == 1 + wakes_always
     assert crossing.take() == (later, not wakes_always)
-    crossing.put(ClusterPicture())
+    crossing.put(ClusterState())
     crossing.put(replace(later, rates=replace(first.rates, at=6.0)))
     arrived = crossing.take()
     assert arrived is not None
@@ -41,14 +41,14 @@ def test_nobody_is_woken_for_a_picture_that_is_only_later(wakes_always: bool) ->
 
 
 def test_a_slow_screen_is_told_less_often() -> None:
-    gap = PictureGap()
+    gap = UpdateThrottle()
     gap.record_lag(0.01)
     assert gap.seconds == 0
     seen = []
     for _ in range(6):
         gap.record_lag(0.5)
         seen.append(gap.seconds)
-    assert seen == [LEAST_GAP_S, 0.25, 0.5, 1.0, MOST_GAP_S, MOST_GAP_S]
+    assert seen == [MIN_GAP_S, 0.25, 0.5, 1.0, MAX_GAP_S, MAX_GAP_S]
     for _ in range(5):
         gap.record_lag(0.0)
     assert gap.seconds == 0

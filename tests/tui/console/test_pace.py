@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import cast
 
-from ktui.adapters.live.connect import Cluster, make_cluster
+from ktui.adapters.live.connect import LiveCluster, make_cluster
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.console.state import ConsoleState
 from tests.support.live import target
@@ -14,7 +14,7 @@ from tests.tui.scripted_feed import ScriptedFeed
 class PacingFeed(ScriptedFeed):
     """Hands the pace on as the live one does."""
 
-    cluster: Cluster
+    cluster: LiveCluster
 
     def pace(self, factor: float) -> None:
         self.cluster.set_pace(factor)

@@ -9,18 +9,18 @@ import pytest
 from textual import events
 
 from ktui.adapters.changes.operations.reassign import ReassignOperation
-from ktui.adapters.changes.reassignments.wanted import OFF_BROKER
+from ktui.adapters.changes.reassignments.wanted import DRAIN_BROKER_LABEL
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.typed.fields import Now
-from ktui.tui.cli.changes.change_command import values_given
-from ktui.tui.dialogs.change_form import ChangeForm, values_typed
+from ktui.adapters.typed.fields import FieldTimeContext
+from ktui.tui.cli.changes.change_command import parse_field_values
+from ktui.tui.dialogs.change_form import ChangeForm, parse_form
 from ktui.tui.views.topics import changes
 from ktui.tui.views.topics.edit_config import RESET, SET, SEVERAL, EditConfigForm
 from tests.tui.views.administration import Stage, on_topics, opened
 
 MOVE = ReassignOperation()
-NOW = Now(lambda: 0)
+NOW = FieldTimeContext(lambda: 0)
 
 
 def move_faults(how: str, value: str, topics: str) -> dict[str, str]:
@@ -32,8 +32,8 @@ def move_faults(how: str, value: str, topics: str) -> dict[str, str]:
 
 @pytest.mark.parametrize("signs", [",", " ,, ", ";"])
 def test_signs_alone_do_not_mean_all_topics(signs: str) -> None:
-    assert move_faults(OFF_BROKER, "1", " ") == {}
-    assert move_faults(OFF_BROKER, "1", signs) == {"topics": "enter at least one name"}
+    assert move_faults(DRAIN_BROKER_LABEL, "1", " ") == {}
+    assert move_faults(DRAIN_BROKER_LABEL, "1", signs) == {"topics": "enter at least one name"}
 
 
 def test_a_factor_needs_topics() -> None:
@@ -55,8 +55,8 @@ def test_the_shell_and_the_form_ask_for_the_same_moves() -> None:
         "topics": "orders; clicks",
         "throttle": "20M",
     }
-    change = MOVE.build_change(values_typed(MOVE, typed, NOW))
-    assert change == MOVE.build_change(values_given(MOVE, {**given, "throttle": "20M"}))
+    change = MOVE.build_change(parse_form(MOVE, typed, NOW))
+    assert change == MOVE.build_change(parse_field_values(MOVE, {**given, "throttle": "20M"}))
     assert change.wanted.explicit_moves(pytest.fail) == {("orders", 0): (1, 2), ("clicks", 3): (2, 3)}
 
 

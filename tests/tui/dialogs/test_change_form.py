@@ -10,15 +10,15 @@ import pytest
 
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
-from ktui.adapters.changes.registry import BY_NAME, OPERATIONS
+from ktui.adapters.changes.registry import OPERATIONS, OPERATIONS_BY_NAME
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.typed.fields import Now, OneOf
-from ktui.tui.cli.changes.change_command import ChangeCommand, values_given
-from ktui.tui.dialogs.change_form import ChangeForm, asked_for, values_typed
+from ktui.adapters.typed.fields import FieldTimeContext, OneOf
+from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
+from ktui.tui.dialogs.change_form import ChangeForm, form_fields, parse_form
 
-NOW = Now(lambda: 1_798_027_200_000)
-RECORDS = BY_NAME["delete-records"]
+NOW = FieldTimeContext(lambda: 1_798_027_200_000)
+RECORDS = OPERATIONS_BY_NAME["delete-records"]
 HERE = {"topic": "orders"}
 
 
@@ -33,13 +33,13 @@ def typed(**texts: str) -> dict[str, str]:
 def test_what_is_typed_becomes_the_change() -> None:
     texts = {**typed(partitions="0, 3"), "until offset": "500"}
     assert form().faults(texts) == {}
-    change = RECORDS.build_change({**HERE, **values_typed(RECORDS, texts, NOW)})
+    change = RECORDS.build_change({**HERE, **parse_form(RECORDS, texts, NOW)})
     assert change == DeleteRecords("orders", 500, partitions=(0, 3))
 
 
 def test_a_time_means_the_zone_that_is_shown() -> None:
     texts = {**typed(until="a time"), "until time": "2h"}
-    change = RECORDS.build_change({**HERE, **values_typed(RECORDS, texts, NOW)})
+    change = RECORDS.build_change({**HERE, **parse_form(RECORDS, texts, NOW)})
     assert (change.time_ms, change.zone) == (NOW.ms() - 7_200_000, UTC)
 
 
@@ -54,7 +54,7 @@ def test_what_is_wrong_stands_at_its_field() -> None:
 
 
 def test_each_choice_has_a_line_that_is_named_after_it_and_the_offered_one_stands_first() -> None:
-    reset = BY_NAME["reset-offsets"]
+    reset = OPERATIONS_BY_NAME["reset-offsets"]
     asked = ChangeForm(reset, "", {"group": "g"}, NOW, ClusterSnapshot(), offered={"aim": "skip one record"})
     to, *lines, _ = asked._input_specs
     assert (to.choices[0], len(to.choices), to.lists_choices) == ("skip one record", 7, True)
@@ -68,16 +68,16 @@ def test_each_choice_has_a_line_that_is_named_after_it_and_the_offered_one_stand
 
 
 def test_a_rule_on_the_cluster_drops_no_name_that_was_typed() -> None:
-    rules = BY_NAME["create-acls"]
+    rules = OPERATIONS_BY_NAME["create-acls"]
     texts = {"who": "Allow", "who principal": "User:a", "operations": "Describe", "cluster": "yes"}
-    change = rules.build_change(values_typed(rules, {**texts, "topic": "payments"}, NOW))
+    change = rules.build_change(parse_form(rules, {**texts, "topic": "payments"}, NOW))
     assert [entry.name for entry in change.entries] == ["payments", "kafka-cluster"]
 
 
 def test_the_acl_form_takes_one_principal_with_commas_and_several_hosts() -> None:
-    acls = BY_NAME["create-acls"]
+    acls = OPERATIONS_BY_NAME["create-acls"]
     texts = {"who": "Deny", "who principal": "User:CN=a, O=b", "operations": "Read", "topic": "payments"}
-    change = acls.build_change(values_typed(acls, {**texts, "allow_host": "10.0.0.1, ::1"}, NOW))
+    change = acls.build_change(parse_form(acls, {**texts, "allow_host": "10.0.0.1, ::1"}, NOW))
     assert [(entry.principal, entry.host) for entry in change.entries] == [
         ("User:CN=a, O=b", "10.0.0.1"),
         ("User:CN=a, O=b", "::1"),
@@ -95,33 +95,33 @@ def test_signs_alone_do_not_mean_all() -> None:
 def test_the_shell_and_the_form_make_the_same_change() -> None:
     given = {"topic": "orders", "offset": "500", "time": None, "partitions": ("0", "3")}
     texts = {**typed(partitions="0;3"), "until offset": "500"}
-    by_form = RECORDS.build_change({**HERE, **values_typed(RECORDS, texts, NOW)})
-    assert RECORDS.build_change(values_given(RECORDS, given)) == by_form
+    by_form = RECORDS.build_change({**HERE, **parse_form(RECORDS, texts, NOW)})
+    assert RECORDS.build_change(parse_field_values(RECORDS, given)) == by_form
 
 
 def test_one_way_is_needed_and_no_more() -> None:
     given = {"topic": "orders", "offset": None, "time": None, "partitions": ()}
     for more in ({}, {"offset": "1", "time": "2h"}):
         with pytest.raises(click.UsageError, match="Specify exactly one of --before-offset or --before"):
-            values_given(RECORDS, {**given, **more})
+            parse_field_values(RECORDS, {**given, **more})
 
 
 @pytest.mark.parametrize("wrong", [{"offset": "", "time": None}, {"partitions": ("0", " ")}])
 def test_an_option_with_an_empty_variable_behind_it_is_refused(wrong: dict[str, Any]) -> None:
     given = {"topic": "orders", "offset": "5", "time": None, "partitions": (), **wrong}
     with pytest.raises(click.UsageError, match="must not be empty"):
-        values_given(RECORDS, given)
+        parse_field_values(RECORDS, given)
 
 
 def test_a_secret_is_typed_twice_with_the_blanks_at_its_ends() -> None:
-    operation = BY_NAME["set-user"]
+    operation = OPERATIONS_BY_NAME["set-user"]
     texts = {"password": " pass word ", "password again": "pass word"}
     here = {"user": "ann", "mechanisms": ()}
     asked = ChangeForm(operation, "", here, NOW, ClusterSnapshot())
     assert asked.faults(texts) == {"password again": "the two entries do not match"}
     texts["password again"] = " pass word "
     assert asked.faults(texts) == {}
-    assert values_typed(operation, texts, NOW, known=here)["password"] == Secret(" pass word ")
+    assert parse_form(operation, texts, NOW, known=here)["password"] == Secret(" pass word ")
 
 
 WITH_FIELDS = [operation for operation in OPERATIONS if operation.fields]
@@ -140,7 +140,7 @@ def test_each_field_has_an_option_or_is_an_argument_and_a_line_that_says_what_it
             "brackets: optional"
         )
         assert all(way.help or way.is_secret for way in ways if way.option)
-    assert all(field.label for field in asked_for(operation))
+    assert all(field.label for field in form_fields(operation))
 
 
 def test_every_change_that_asks_for_something_has_fields() -> None:

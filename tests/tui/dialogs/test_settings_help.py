@@ -1,7 +1,7 @@
 from __future__ import annotations
 
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigType, ConfigValue
-from ktui.tui.dialogs.settings_help import about, whole_sentences
+from ktui.tui.dialogs.settings_help import config_help_text, truncate_to_sentences
 
 KNOWN = {
     value.name: value
@@ -23,24 +23,26 @@ KNOWN = {
 
 
 def test_a_known_setting_with_its_value_type_and_the_brokers_words() -> None:
-    assert about("retention.ms", KNOWN) == "retention.ms is 5 (topic), a long. How long\\x1b to keep."
-    assert about("retention.bytes", KNOWN) == "retention.bytes is (none) (default)."
-    assert about("num.threads", KNOWN) == "num.threads is 1 (default), an int. How many."
-    assert about("num.threads", KNOWN, tells_value=False) == "num.threads is an int. How many."
-    assert about("a.password", KNOWN) == "a.password is *** (static), a password. Secret."
+    assert (
+        config_help_text("retention.ms", KNOWN) == "retention.ms is 5 (topic), a long. How long\\x1b to keep."
+    )
+    assert config_help_text("retention.bytes", KNOWN) == "retention.bytes is (none) (default)."
+    assert config_help_text("num.threads", KNOWN) == "num.threads is 1 (default), an int. How many."
+    assert config_help_text("num.threads", KNOWN, tells_value=False) == "num.threads is an int. How many."
+    assert config_help_text("a.password", KNOWN) == "a.password is *** (static), a password. Secret."
 
 
 def test_the_names_that_begin_so() -> None:
-    assert about("ret", KNOWN) == "retention.ms, retention.bytes"
-    assert about("zzz", KNOWN) == "No config name starts with zzz."
-    assert about("", KNOWN) == ""
-    assert about("zzz", {}) == ""
+    assert config_help_text("ret", KNOWN) == "retention.ms, retention.bytes"
+    assert config_help_text("zzz", KNOWN) == "No config name starts with zzz."
+    assert config_help_text("", KNOWN) == ""
+    assert config_help_text("zzz", {}) == ""
 
 
 def test_the_brokers_words_end_with_a_sentence() -> None:
     long = "Deletes old segments, e.g. after a week. " * 8 + "It is also"
-    told = whole_sentences(long)
+    told = truncate_to_sentences(long)
     assert 250 < len(told) <= 300
     assert told.endswith("after a week.")
-    assert whole_sentences("word " * 100).endswith("word …")
-    assert whole_sentences("Short. It is also") == "Short. It is also"
+    assert truncate_to_sentences("word " * 100).endswith("word …")
+    assert truncate_to_sentences("Short. It is also") == "Short. It is also"

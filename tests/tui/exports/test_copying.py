@@ -21,9 +21,9 @@ from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.registry_client import RegistryClient
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
-from ktui.adapters.records.encoding.topic_encoders import file_encoders, newest_encoders
+from ktui.adapters.records.encoding.topic_encoders import fetch_latest_encoders, load_file_encoders
 from ktui.adapters.records.record import Headers
-from ktui.adapters.records.writing.lines import JsonLines
+from ktui.adapters.records.writing.lines import JsonLineParser
 from ktui.tui.exports.record_json import record_line
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
 from tests.support.random_schemas import Made, schemas, text, without_logical
@@ -71,7 +71,7 @@ async def test_random_records_by_schema(stub: StubRegistry, count: int) -> None:
         add(stub, "new", WRITTEN, made)
         was_named, is_named = chance.random() < 0.3, chance.random() < 0.3
         decoder = Decoder(SchemaRegistry(stub.url))
-        encoders = newest_encoders(RegistryClient(stub.url, 5), "new", in_headers=is_named)
+        encoders = fetch_latest_encoders(RegistryClient(stub.url, 5), "new", in_headers=is_named)
         payloads = [made.payload(chance) for _ in range(20)]
         records = []
         for payload in payloads:
@@ -81,7 +81,7 @@ async def test_random_records_by_schema(stub: StubRegistry, count: int) -> None:
         await decoder.prepare(records)
         for one, payload in zip(records, payloads, strict=True):
             line = record_line(one, decoder)
-            copy = JsonLines(encoders=encoders).parse_line(line.encode(), 1)
+            copy = JsonLineParser(encoders=encoders).parse_line(line.encode(), 1)
             assert copy is not None
             value, named = framed(made, payload, WRITTEN, in_headers=is_named)
             others = tuple(header for header in one.headers if header[0] != "__value_schema_id")
@@ -156,7 +156,7 @@ def test_random_records_as_they_are(count: int) -> None:
     for _ in range(count):
         parts = [chance.choice((None, b"", text(chance).encode(), chance.randbytes(9))) for _ in range(2)]
         one = record(key=parts[0], value=parts[1], headers=headers(chance))
-        copy = JsonLines().parse_line(record_line(one, Decoder()).encode(), 1)
+        copy = JsonLineParser().parse_line(record_line(one, Decoder()).encode(), 1)
         assert copy is not None
         assert (copy.key, copy.value, copy.headers) == (one.key, one.value, one.headers)
 
@@ -175,7 +175,7 @@ async def copied(
     await decoder.prepare([one])
     line = json.loads(record_line(one, decoder))
     edit(line)
-    lines = JsonLines(encoders=newest_encoders(RegistryClient(stub.url, 5), "new", **given))
+    lines = JsonLineParser(encoders=fetch_latest_encoders(RegistryClient(stub.url, 5), "new", **given))
     copy = lines.parse_line(json.dumps(line).encode(), 2)
     assert copy is not None
     assert copy.value is None or copy.value.startswith(b"\0\0\0\0\x09")
@@ -300,7 +300,9 @@ async def test_files_of_older_releases_name_no_types(stub: StubRegistry) -> None
     charge = await copied(stub, messages, messages, b"\x02\x02\x08\x07", as_of_old, message="Charge")
     assert charge == b"\0\x08\x07"
     add(stub, "new", WRITTEN, avro([CHARGE, REFUND]))
-    lines = JsonLines(encoders=newest_encoders(RegistryClient(stub.url, 5), "new", in_headers=False))
+    lines = JsonLineParser(
+        encoders=fetch_latest_encoders(RegistryClient(stub.url, 5), "new", in_headers=False)
+    )
     copy = lines.parse_line(
         rb'{"value": "\u0000\u0000\u0000\u0000\t\u0002\u000e", "decoded": {"value": {"cents": 7}}}', 1
     )
@@ -315,7 +317,9 @@ async def test_what_is_nested_deeply_ends_neither_reading_nor_writing(stub: Stub
         ConfigError, match="the value was not decoded when it was exported: the data is nested too deeply"
     ):
         await copied(stub, by_json, by_json, deep.encode())
-    lines = JsonLines(encoders=newest_encoders(RegistryClient(stub.url, 5), "new", in_headers=False))
+    lines = JsonLineParser(
+        encoders=fetch_latest_encoders(RegistryClient(stub.url, 5), "new", in_headers=False)
+    )
     start = f'{{"value": {json.dumps(chr(0) * 4 + chr(7) + deep)}, "decoded": {{"value": '
     copy = lines.parse_line(f"{start}{deep}}}}}".encode(), 1)
     assert copy is not None
@@ -342,9 +346,9 @@ def test_masked_records_are_not_copied() -> None:
     with pytest.raises(
         ConfigError, match="line 1: the value was masked when it was read, so the hidden data would"
     ):
-        JsonLines().parse_line(line.encode(), 1)
+        JsonLineParser().parse_line(line.encode(), 1)
     open_ = record(value=b'{"id": 1.10}')
-    copy = JsonLines().parse_line(record_line(open_, decoder).encode(), 1)
+    copy = JsonLineParser().parse_line(record_line(open_, decoder).encode(), 1)
     assert copy is not None
     assert copy.value == open_.value
 
@@ -360,7 +364,7 @@ async def test_topics_whose_schemas_stand_in_files(tmp_path: Path, before: bytes
         path = b"\x02\x02" if message and before else b""
         one = record(value=before + path + payload)
         await decoder.prepare([one])
-        copy = JsonLines(encoders=file_encoders([file], "new")).parse_line(
+        copy = JsonLineParser(encoders=load_file_encoders([file], "new")).parse_line(
             record_line(one, decoder).encode(), 1
         )
         assert copy is not None

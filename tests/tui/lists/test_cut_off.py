@@ -2,7 +2,7 @@ from __future__ import annotations
 
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.rates.keys import CLUSTER
-from ktui.tui.lists.cut_off import cut_off
+from ktui.tui.lists.cut_off import find_interrupted_topics
 from tests.tui.builders import NOW, kraft, partition, topic
 from tests.tui.harness import console
 from tests.tui.made_up_rates import rates
@@ -29,8 +29,8 @@ RATES = rates(
 
 
 def test_what_moved_until_it_went_offline() -> None:
-    assert cut_off(TopicMap.of(TOPICS), RATES) == [("audit", NOW - 2, 2.0)]
-    assert cut_off(TopicMap.of([topic("audit")]), RATES) == []
+    assert find_interrupted_topics(TopicMap.of(TOPICS), RATES) == [("audit", NOW - 2, 2.0)]
+    assert find_interrupted_topics(TopicMap.of([topic("audit")]), RATES) == []
 
 
 async def test_it_is_first_on_the_overview_and_among_those_that_stopped() -> None:

@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.tui.lists.name_order import names_before
+from ktui.tui.lists.name_order import count_names_before
 from ktui.tui.lists.selection import AllPartitions
 from ktui.tui.views.topics.rows import TopicsByName
 from tests.tui.builders import partition, topic
@@ -11,8 +11,8 @@ from tests.tui.builders import partition, topic
 
 def test_the_place_of_a_beginning() -> None:
     topics = TopicMap.of([topic("b"), topic("d")])
-    assert [names_before(topics, name) for name in ("a", "b", "c", "d", "e")] == [0, 0, 1, 1, 2]
-    assert names_before(TopicMap(), "a") == 0
+    assert [count_names_before(topics, name) for name in ("a", "b", "c", "d", "e")] == [0, 0, 1, 1, 2]
+    assert count_names_before(TopicMap(), "a") == 0
 
 
 @pytest.mark.parametrize(

@@ -7,19 +7,25 @@ import pytest
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, parse_start
-from ktui.adapters.records.tail_view import Counts, PartitionPlace, TailProgress, TailSnapshot, TailState
-from ktui.tui.cli.records.tail_progress import Progress
-from ktui.tui.lists.search_words import estimate, time_since, where_found
-from ktui.tui.views.tail.search_lines import outlook
+from ktui.adapters.records.tail_view import (
+    PartitionPosition,
+    TailCounts,
+    TailProgress,
+    TailSnapshot,
+    TailState,
+)
+from ktui.tui.cli.records.tail_progress import SearchProgress
+from ktui.tui.lists.search_words import describe_search_estimate, describe_topic_matches, format_time_delta
+from ktui.tui.views.tail.search_lines import search_status_lines
 from tests.tui.scripted_tail import AT_MS
 
 SPEC = TailSpec("*", EARLIEST, filter=parse_filter("key=c42", 0))
 
 
 def topic(name: str, matched: int, *, is_read_through: bool = True) -> TailSnapshot:
-    places = tuple(PartitionPlace(at, 0, 1, 1, is_read=at == 0) for at in range(6))
+    places = tuple(PartitionPosition(at, 0, 1, 1, is_read=at == 0) for at in range(6))
     return TailSnapshot(
-        TailSpec(name), counts=Counts(matched=matched), places=places, is_read_through=is_read_through
+        TailSpec(name), counts=TailCounts(matched=matched), places=places, is_read_through=is_read_through
     )
 
 
@@ -46,17 +52,18 @@ LONG = replace(
     ],
 )
 def test_the_time_since_the_record_before(before: int, at: int, told: str) -> None:
-    assert time_since(before, at) == told
+    assert format_time_delta(before, at) == told
 
 
 def test_only_what_was_read_through_is_a_gap() -> None:
     found, gap, unread = topic("a", 1), topic("b", 0), topic("c", 0, is_read_through=False)
     assert (
-        where_found(search(found, gap, unread)) == "Found in 1 of 3 topics; not in b; c not fully searched."
+        describe_topic_matches(search(found, gap, unread))
+        == "Found in 1 of 3 topics; not in b; c not fully searched."
     )
-    assert where_found(search(found, found)) == "Found in all 2 topics."
-    assert where_found(search(gap)) == "Not found in b."
-    assert where_found(replace(search(found, gap), spec=TailSpec("*"))) is None
+    assert describe_topic_matches(search(found, found)) == "Found in all 2 topics."
+    assert describe_topic_matches(search(gap)) == "Not found in b."
+    assert describe_topic_matches(replace(search(found, gap), spec=TailSpec("*"))) is None
 
 
 @pytest.mark.parametrize(
@@ -70,20 +77,20 @@ def test_only_what_was_read_through_is_a_gap() -> None:
 )
 def test_a_gap_names_the_part_that_was_searched(start: str, part: str) -> None:
     view = replace(search(topic("a", 0)), spec=replace(SPEC, start=parse_start(start, AT_MS)))
-    assert (where_found(view) or "").startswith(f"Not found in a {part}")
+    assert (describe_topic_matches(view) or "").startswith(f"Not found in a {part}")
 
 
 def test_the_console_names_a_topic_that_it_follows_and_could_not_fully_search() -> None:
     damaged = replace(topic("b", 0, is_read_through=False), state=TailState.WAITING)
-    ((said,),) = outlook(search(topic("a", 1), damaged), "^x")
+    ((said,),) = search_status_lines(search(topic("a", 1), damaged), "^x")
     assert said.text == "Found in 1 of 2 topics; b not fully searched."
 
 
 def test_a_long_search_is_announced_once(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    assert estimate(replace(LONG, progress=TailProgress(0, 5_000, 2.0, 1))) is None
-    progress = Progress(is_wanted=True)
+    assert describe_search_estimate(replace(LONG, progress=TailProgress(0, 5_000, 2.0, 1))) is None
+    progress = SearchProgress(is_wanted=True)
     progress.update(LONG)
     progress.update(LONG)
     assert capsys.readouterr().err == (

@@ -4,10 +4,14 @@ from collections.abc import Callable, Iterable
 
 import pytest
 
-from ktui.adapters.cluster.topics import Chunk, Topic, TopicMap
-from ktui.tui.lists.questions import PartitionQuestion, on_broker, troubled_only
-from ktui.tui.lists.selection import AllPartitions, PartitionsKept, TopicsKept
-from ktui.tui.lists.slices import SlicedRun, Steps, at_once
+from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
+from ktui.tui.lists.questions import (
+    BrokerPartitionFilter,
+    broker_partition_selector,
+    unhealthy_partition_selector,
+)
+from ktui.tui.lists.selection import AllPartitions, PartitionSelector, TopicSelector
+from ktui.tui.lists.slices import SlicedRun, Steps, run_steps_sync
 from tests.tui.builders import large, partition, small, topic, without_broker_2
 
 
@@ -26,18 +30,18 @@ class Counted:
 def test_only_new_chunks_are_asked_again() -> None:
     topics = large(2_000, 3).topics
     condition = Counted(lambda one: one.name.endswith("7"))
-    kept = TopicsKept(condition)
-    assert len(at_once(kept.select(topics))) == 200
+    kept = TopicSelector(condition)
+    assert len(run_steps_sync(kept.select(topics))) == 200
     assert condition.asked == 2_000
     changed = topics.updated([topic("topic-000007", 5)])
-    assert len(at_once(kept.select(changed))) == 200
+    assert len(run_steps_sync(kept.select(changed))) == 200
     assert condition.asked == 2_000 + 256
 
 
 def test_chunks_that_are_kept_whole_are_the_same_objects() -> None:
     topics = large(600, 3).topics
-    assert at_once(TopicsKept(lambda one: True).select(topics)).chunks == topics.chunks
-    assert at_once(TopicsKept(lambda one: False).select(topics)).chunks == ()
+    assert run_steps_sync(TopicSelector(lambda one: True).select(topics)).chunks == topics.chunks
+    assert run_steps_sync(TopicSelector(lambda one: False).select(topics)).chunks == ()
 
 
 def test_all_partitions_by_row_and_back() -> None:
@@ -51,7 +55,7 @@ def test_all_partitions_by_row_and_back() -> None:
 
 def test_some_partitions_by_row_and_back() -> None:
     topics = large(700, 4).topics
-    index = at_once(PartitionsKept(lambda one: (1, 3)).select(topics))
+    index = run_steps_sync(PartitionSelector(lambda one: (1, 3)).select(topics))
     assert index.count == 1_400
     for row in range(index.count):
         one, number = index.at(row)
@@ -68,41 +72,41 @@ def test_chunks_that_cannot_hold_any_are_not_looked_at() -> None:
         asked.append(one.name)
         return (0,)
 
-    def holds_last(chunk: Chunk) -> bool:
+    def holds_last(chunk: TopicChunk) -> bool:
         return chunk.names[-1] == "topic-000699"
 
-    index = at_once(PartitionsKept(pick, holds_last).select(large(700, 3).topics))
+    index = run_steps_sync(PartitionSelector(pick, holds_last).select(large(700, 3).topics))
     assert index.count == len(asked) == 700 - 2 * 256
 
 
 def test_a_limit_ends_the_search() -> None:
-    index = at_once(PartitionsKept(lambda one: (0,)).select(large(700, 3).topics, 100))
+    index = run_steps_sync(PartitionSelector(lambda one: (0,)).select(large(700, 3).topics, 100))
     assert index.count == 256
 
 
 @pytest.mark.parametrize(
     ("ask", "expected"),
     [
-        (PartitionQuestion.ALL, [("a", 0), ("a", 1), ("b", 0)]),
-        (PartitionQuestion.LEADERS, [("a", 0)]),
-        (PartitionQuestion.OUT_OF_SYNC, [("b", 0)]),
+        (BrokerPartitionFilter.ALL, [("a", 0), ("a", 1), ("b", 0)]),
+        (BrokerPartitionFilter.LEADERS, [("a", 0)]),
+        (BrokerPartitionFilter.OUT_OF_SYNC, [("b", 0)]),
     ],
 )
-def test_what_is_asked_of_one_broker(ask: PartitionQuestion, expected: list[tuple[str, int]]) -> None:
+def test_what_is_asked_of_one_broker(ask: BrokerPartitionFilter, expected: list[tuple[str, int]]) -> None:
     topics = TopicMap.of(
         [
             topic("a", [partition(0, [2, 1]), partition(1, [1, 2]), partition(2, [1, 3])]),
             topic("b", [partition(0, [1, 2], [1])]),
         ]
     )
-    found = at_once(on_broker(2, ask).select(topics))
+    found = run_steps_sync(broker_partition_selector(2, ask).select(topics))
     assert [(one.name, index) for one, index in found] == expected
-    assert at_once(on_broker(9, ask).select(topics)).count == 0
+    assert run_steps_sync(broker_partition_selector(9, ask).select(topics)).count == 0
 
 
 def test_only_troubled_partitions() -> None:
-    assert at_once(troubled_only().select(small().topics)).count == 0
-    assert at_once(troubled_only().select(without_broker_2(small()).topics)).count == 30
+    assert run_steps_sync(unhealthy_partition_selector().select(small().topics)).count == 0
+    assert run_steps_sync(unhealthy_partition_selector().select(without_broker_2(small()).topics)).count == 30
 
 
 def test_a_run_stops_when_its_time_is_over() -> None:

@@ -12,9 +12,9 @@ from rich.color import ColorSystem
 from textual.color import Color
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.tui.console.settings import ConsoleLook
-from ktui.tui.look.known_themes import KNOWN_THEMES, known_theme
-from ktui.tui.look.themes import OWN_THEMES, look_of
+from ktui.tui.console.settings import ConsoleAppearance
+from ktui.tui.look.known_themes import KNOWN_THEMES, adapt_textual_theme
+from ktui.tui.look.themes import OWN_THEMES, resolve_appearance
 from ktui.tui.profiles.config import Config, read_config
 from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
@@ -76,7 +76,7 @@ def test_the_terminals_own_colours_are_used_by_their_names_only() -> None:
 @pytest.mark.parametrize("theme", OWN_THEMES)
 async def test_what_is_wrong_looks_alike_everywhere(theme: str) -> None:
     made = variables(theme)
-    async with console(without_broker_2(small()), look=ConsoleLook(theme)) as shown:
+    async with console(without_broker_2(small()), look=ConsoleAppearance(theme)) as shown:
         styles = shown.app.header._tones
         for tone, variable in (("bad", "text-error"), ("warn", "text-warning"), ("good", "text-success")):
             drawn = styles[tone].color  # type: ignore[index]
@@ -88,8 +88,8 @@ def test_an_unknown_theme_is_refused_with_its_line_and_the_names_of_ours(tmp_pat
     file = tmp_path / "config.toml"
     file.write_text("utc = true\ntheme = 'pink'")
     with pytest.raises(ConfigError, match=r"toml: line 2: theme: 'pink' is not one of ktui-dark, ktui-light"):
-        look_of(read_config(file))
-    assert look_of(Config(theme="Nord", file="config.toml")).theme == "nord"
+        resolve_appearance(read_config(file))
+    assert resolve_appearance(Config(theme="Nord", file="config.toml")).theme == "nord"
 
 
 @pytest.mark.thorough
@@ -117,13 +117,13 @@ async def test_a_theme_is_put_on_by_its_word() -> None:
             await shown.type(typed)
             await shown.press("enter")
             assert shown.app.theme == worn
-            assert shown.app.current_theme.variables["text-primary"] == known_theme(worn).primary
+            assert shown.app.current_theme.variables["text-primary"] == adapt_textual_theme(worn).primary
 
 
 @pytest.mark.parametrize("name", KNOWN_THEMES)
 def test_the_themes_of_textual_can_be_read(name: str) -> None:
-    made = known_theme(name).variables | {
-        part: getattr(known_theme(name), part) for part in ("background", "surface", "foreground")
+    made = adapt_textual_theme(name).variables | {
+        part: getattr(adapt_textual_theme(name), part) for part in ("background", "surface", "foreground")
     }
     poor = {pair for pair in product(TEXT, PAGES) if contrast(made[pair[0]], made[pair[1]]) < 4.4}
     assert poor == set()
@@ -160,4 +160,4 @@ def test_a_light_terminal_gets_the_light_theme_unless_one_is_configured(
     colours: str, configured: str | None, worn: str | None, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("COLORFGBG", colours)
-    assert look_of(Config(theme=configured)).theme == worn
+    assert resolve_appearance(Config(theme=configured)).theme == worn

@@ -4,15 +4,22 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity
+from ktui.adapters.problems.model import (
+    Problem,
+    ProblemImpact,
+    ProblemKind,
+    ProblemSubject,
+    Severity,
+    SuggestedAction,
+)
 from ktui.tui.problems.document import problem_document
 from ktui.tui.problems.words import shell_step
 from tests.tui.builders import NOW
 
 
 def test_a_document_has_what_is_known_and_nothing_else() -> None:
-    about = About(topic="orders", partitions=(0, 3))
-    offline = Problem(Kind.PARTITIONS_OFFLINE, about, Severity.RED, NOW, Effect(offline=2))
+    about = ProblemSubject(topic="orders", partitions=(0, 3))
+    offline = Problem(ProblemKind.PARTITIONS_OFFLINE, about, Severity.RED, NOW, ProblemImpact(offline=2))
     assert problem_document(offline) == {
         "key": "partitions-offline:orders",
         "kind": "partitions-offline",
@@ -26,9 +33,17 @@ def test_a_document_has_what_is_known_and_nothing_else() -> None:
 
 
 def test_no_moment_is_told_for_what_was_there_before_anybody_looked() -> None:
-    about = About(connector="to-s3")
-    effect = Effect(tasks=1, tasks_running=0)
-    found = Problem(Kind.CONNECTOR_FAILED, about, Severity.RED, NOW, effect, Act.RESTART, is_at_least=True)
+    about = ProblemSubject(connector="to-s3")
+    effect = ProblemImpact(tasks=1, tasks_running=0)
+    found = Problem(
+        ProblemKind.CONNECTOR_FAILED,
+        about,
+        Severity.RED,
+        NOW,
+        effect,
+        SuggestedAction.RESTART,
+        is_at_least=True,
+    )
     document = problem_document(found)
     assert (document["since"], document["effect"]) == (None, {"tasks": 1, "tasks_running": 0})
 
@@ -36,19 +51,23 @@ def test_no_moment_is_told_for_what_was_there_before_anybody_looked() -> None:
 @pytest.mark.parametrize(
     ("act", "about", "line"),
     [
-        (Act.WHY, About(group="of; rm -r ."), "ktui group why 'of; rm -r .'"),
-        (Act.RESTART, About(connector="to-s3"), "ktui connector restart to-s3"),
+        (SuggestedAction.WHY, ProblemSubject(group="of; rm -r ."), "ktui group why 'of; rm -r .'"),
+        (SuggestedAction.RESTART, ProblemSubject(connector="to-s3"), "ktui connector restart to-s3"),
         (
-            Act.RESTART,
-            About(connector="to-s3 at http://b:8083", connect="http://b:8083"),
+            SuggestedAction.RESTART,
+            ProblemSubject(connector="to-s3 at http://b:8083", connect="http://b:8083"),
             "ktui connector restart to-s3 --kafka-connect http://b:8083",
         ),
-        (Act.START, About(connector="to-s3"), "start its worker"),
-        (Act.ELECT, About(), "ktui partition elect --all-topic-partitions"),
-        (Act.REASSIGN, About(topic="a"), "ktui partition reassign --topic a --replication-factor 2"),
-        (Act.REASSIGN, About(place="*"), "reassign"),
-        (Act.START, About(broker=3), "start broker 3"),
+        (SuggestedAction.START, ProblemSubject(connector="to-s3"), "start its worker"),
+        (SuggestedAction.ELECT, ProblemSubject(), "ktui partition elect --all-topic-partitions"),
+        (
+            SuggestedAction.REASSIGN,
+            ProblemSubject(topic="a"),
+            "ktui partition reassign --topic a --replication-factor 2",
+        ),
+        (SuggestedAction.REASSIGN, ProblemSubject(place="*"), "reassign"),
+        (SuggestedAction.START, ProblemSubject(broker=3), "start broker 3"),
     ],
 )
-def test_a_command_can_be_pasted_into_a_shell(act: Act, about: About, line: str) -> None:
-    assert shell_step(Problem(Kind.GROUP_STUCK, about, Severity.RED, next=act)) == line
+def test_a_command_can_be_pasted_into_a_shell(act: SuggestedAction, about: ProblemSubject, line: str) -> None:
+    assert shell_step(Problem(ProblemKind.GROUP_STUCK, about, Severity.RED, next=act)) == line

@@ -6,19 +6,19 @@ from collections.abc import Sequence
 
 import pytest
 
-from ktui.adapters.cluster.model import THROTTLE, BrokerState, ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import THROTTLE, BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.model import About, Act, Kind, Problem, Severity
-from ktui.tui.cli.watch.words import annotate
-from ktui.tui.problems.lines import next_line
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
+from ktui.tui.cli.watch.words import alert_annotations
+from ktui.tui.problems.lines import next_step_line
 from ktui.tui.problems.words import shell_step
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 
 
 def problems(snapshot: ClusterSnapshot) -> dict[str, Problem]:
-    return {problem.key: problem for problem in ProblemWatch().check(snapshot, now=NOW).problems}
+    return {problem.key: problem for problem in ProblemDetector().check(snapshot, now=NOW).problems}
 
 
 def two_brokers_down(isr: Sequence[int]) -> ClusterSnapshot:
@@ -30,8 +30,8 @@ def test_the_last_in_sync_replica_is_started_before_a_stale_one() -> None:
     snapshot = two_brokers_down(isr=(3,))
     stale, in_sync = (problems(snapshot)[f"broker-missing:{number}"] for number in (2, 3))
     assert (shell_step(stale), shell_step(in_sync)) == ("start broker 3 first", "start broker 3")
-    assert "unclean leader election" in annotate(None, stale)["description"]
-    assert plain(next_line(stale, snapshot, lambda _: "E", 200)) == "Next: start broker 3 first"
+    assert "unclean leader election" in alert_annotations(None, stale)["description"]
+    assert plain(next_step_line(stale, snapshot, lambda _: "E", 200)) == "Next: start broker 3 first"
     assert in_sync.reason is None
 
 
@@ -51,7 +51,7 @@ def test_with_an_empty_isr_the_order_of_starts_is_unknown() -> None:
     for number in (2, 3):
         problem = problems(snapshot)[f"broker-missing:{number}"]
         assert "start with the broker that stopped last" in (problem.reason or "")
-        assert "automatic" not in plain(next_line(problem, snapshot, lambda _: "E", 200))
+        assert "automatic" not in plain(next_step_line(problem, snapshot, lambda _: "E", 200))
 
 
 @pytest.mark.parametrize(
@@ -73,11 +73,13 @@ def test_the_suggested_replication_factor_survives_a_restart_and_removes_no_repl
 
 def test_the_throttle_of_a_running_reassignment_is_not_to_be_cleared() -> None:
     """Throttles are polled less often than reassignments, so the fault can be older than the reassignment."""
-    faults = (Fault(THROTTLE, "broker 1", "slow", NOW),)
+    faults = (ReadFailure(THROTTLE, "broker 1", "slow", NOW),)
     assert "throttle-left" in problems(kraft([topic("orders")], faults=faults))
     assert "throttle-left" not in problems(kraft([topic("orders", moving=(0,))], faults=faults))
 
 
 def test_a_full_disk_does_not_invite_deleting_log_files() -> None:
-    full = Problem(Kind.DISK_FULL, About(broker=1), Severity.RED, next=Act.FREE_SPACE)
+    full = Problem(
+        ProblemKind.DISK_FULL, ProblemSubject(broker=1), Severity.RED, next=SuggestedAction.FREE_SPACE
+    )
     assert shell_step(full) == "grow disk or reassign"

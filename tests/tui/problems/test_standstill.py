@@ -6,24 +6,24 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.model import NO_BROKER, NO_ZOOKEEPER, AskedController, ClusterSnapshot, Fault
-from ktui.tui.problems.standstill import standstill
-from ktui.tui.text.times import Times
+from ktui.adapters.cluster.model import NO_BROKER, NO_ZOOKEEPER, ClusterSnapshot, ControllerProbe, ReadFailure
+from ktui.tui.problems.standstill import summarize_outage
+from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, kraft, small, zookeeper
 from tests.tui.states import no_quorum, zookeeper_lost
 
-UTC = Times(is_utc=True)
+UTC = TimeFormatter(is_utc=True)
 WIDE = 200
 
 
 def told(snapshot: ClusterSnapshot, width: int = WIDE) -> list[str]:
-    stopped = standstill(snapshot, UTC)
+    stopped = summarize_outage(snapshot, UTC)
     return [] if stopped is None else [stopped.headline, *map(plain, stopped.lines(width))]
 
 
 def leaderless(*answers: bool | None) -> ClusterSnapshot:
-    asked = (AskedController(101 + at, f"c:{at}", each, NOW - at) for at, each in enumerate(answers))
+    asked = (ControllerProbe(101 + at, f"c:{at}", each, NOW - at) for at, each in enumerate(answers))
     return kraft([], quorum=None, controller=None, has_no_controller=True, controllers=tuple(asked))
 
 
@@ -72,7 +72,7 @@ def test_a_silent_zookeeper() -> None:
 
 
 def test_a_zookeeper_that_is_silent_from_the_start_leaves_the_brokers_unknown() -> None:
-    silence = Fault(*NO_ZOOKEEPER, "connection refused", NOW - 9, blocks=True)
+    silence = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW - 9, blocks=True)
     _, goes_on, _, following = told(ClusterSnapshot(faults=(silence,)))
     assert goes_on == "   Working    unknown: the broker addresses are stored in ZooKeeper"
     assert "-b HOST:PORT" in following
@@ -88,7 +88,7 @@ def test_without_a_broker_nothing_is_read_or_written_though_zookeeper_answers() 
 
 
 def test_controllers_that_still_answer_are_told_where_no_broker_does() -> None:
-    silence = Fault(*NO_BROKER, "connection refused", NOW - 9, blocks=True)
+    silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 9, blocks=True)
     headline, goes_on, *_ = told(replace(small(), faults=(silence,)))
     assert headline == "No broker is responding."
     assert goes_on == "   Working    the controllers: 3 of 3 up, led by 101"

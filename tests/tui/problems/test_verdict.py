@@ -7,14 +7,14 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.model import HIDDEN, NO_BROKER, BrokerState, ClusterSnapshot, Fault
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.book import ProblemBook
-from ktui.adapters.problems.model import About, Effect, Kind, Problem, Severity
-from ktui.tui.problems.calm import calm_sentence
-from ktui.tui.problems.verdict import verdict
-from ktui.tui.text.times import Times
-from ktui.tui.text.verdict import Verdict
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.problems.book import ProblemTracker
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
+from ktui.tui.problems.calm import no_problems_message
+from ktui.tui.problems.verdict import health_verdict
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.text.verdict import HealthIndicator
 from ktui.widgets.text.cells import Tone
 from tests.tui.builders import NOW, broker, kraft, partition, small, topic
 
@@ -22,13 +22,13 @@ OK = topic("orders", 2)
 GONE = (broker(1), broker(2, BrokerState.MISSING))
 
 
-def seen(snapshot: ClusterSnapshot, **fields: object) -> Verdict:
-    problems = ProblemWatch().check(snapshot, now=NOW)
-    return verdict(snapshot, problems, times=Times(is_utc=True), now=NOW, **fields)  # type: ignore[arg-type]
+def seen(snapshot: ClusterSnapshot, **fields: object) -> HealthIndicator:
+    problems = ProblemDetector().check(snapshot, now=NOW)
+    return health_verdict(snapshot, problems, times=TimeFormatter(is_utc=True), now=NOW, **fields)  # type: ignore[arg-type]
 
 
-def of(problems: Sequence[Problem], not_known: Sequence[str] = ()) -> Verdict:
-    return verdict(small(), ProblemBook().take(problems, not_known, NOW), now=NOW)
+def of(problems: Sequence[Problem], not_known: Sequence[str] = ()) -> HealthIndicator:
+    return health_verdict(small(), ProblemTracker().take(problems, not_known, NOW), now=NOW)
 
 
 @pytest.mark.parametrize(
@@ -52,7 +52,11 @@ def of(problems: Sequence[Problem], not_known: Sequence[str] = ()) -> Verdict:
             Tone.NORMAL,
         ),
         (
-            kraft([OK], controller=None, faults=(Fault(*HIDDEN, "needs Describe on Topic of 3 more", NOW),)),
+            kraft(
+                [OK],
+                controller=None,
+                faults=(ReadFailure(*HIDDEN_TOPICS, "needs Describe on Topic of 3 more", NOW),),
+            ),
             "○ OK so far (unknown: some topics, controller)",
             Tone.NORMAL,
         ),
@@ -71,32 +75,41 @@ def test_nothing_is_ok_when_nothing_was_heard_for_long() -> None:
 
 
 def test_brokers_that_all_are_gone_are_told_with_their_time() -> None:
-    silence = Fault(*NO_BROKER, "connection refused", NOW - 61, blocks=True)
+    silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 61, blocks=True)
     told = seen(replace(small(), faults=(silence,)), silence_s=61.0)
     assert (told.words, told.tone) == ("All 3 brokers unreachable since 13:58:59", Tone.BAD)
 
 
 def test_what_a_broker_stops_comes_before_that_it_is_missing() -> None:
-    several = Effect(offline=1, refuse_writes=4)
-    down = Problem(Kind.BROKER_MISSING, About(broker=3), Severity.RED, effect=replace(several, topic="audit"))
-    stuck = Problem(Kind.GROUP_STUCK, About(group="reports"), Severity.RED)
+    several = ProblemImpact(offline=1, refuse_writes=4)
+    down = Problem(
+        ProblemKind.BROKER_MISSING,
+        ProblemSubject(broker=3),
+        Severity.RED,
+        effect=replace(several, topic="audit"),
+    )
+    stuck = Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="reports"), Severity.RED)
     assert of([stuck, down]).run.text == "✕ audit is offline (+1 more)"
-    assert of([replace(down, effect=Effect(refuse_writes=4))]).words == "4 partitions are under min ISR"
+    assert (
+        of([replace(down, effect=ProblemImpact(refuse_writes=4))]).words == "4 partitions are under min ISR"
+    )
     assert of([stuck]).words == "group reports is stuck"
 
 
 def test_of_a_long_name_the_end_is_left() -> None:
-    long = Problem(Kind.GROUP_STUCK, About(group=f"{'team.platform.' * 9}reports"), Severity.RED)
+    long = Problem(
+        ProblemKind.GROUP_STUCK, ProblemSubject(group=f"{'team.platform.' * 9}reports"), Severity.RED
+    )
     assert of([long]).words == "group …rm.team.platform.reports is stuck"
 
 
 def test_what_is_explained_or_a_note_is_not_counted() -> None:
-    note = Problem(Kind.ONE_COPY, About(topic="audit"), Severity.NOTE)
+    note = Problem(ProblemKind.ONE_COPY, ProblemSubject(topic="audit"), Severity.NOTE)
     assert of([note]).words == "OK"
 
 
 def calm(snapshot: ClusterSnapshot) -> str:
-    return calm_sentence(snapshot, ProblemWatch().check(snapshot, now=NOW))
+    return no_problems_message(snapshot, ProblemDetector().check(snapshot, now=NOW))
 
 
 def test_calm_sentences() -> None:
@@ -108,7 +121,7 @@ def test_calm_sentences() -> None:
 
 
 def test_what_is_not_known_is_named_where_nothing_is_listed() -> None:
-    lost = Fault("zookeeper", "10.0.0.21:2181", "connection refused", NOW - 33, blocks=True)
+    lost = ReadFailure("zookeeper", "10.0.0.21:2181", "connection refused", NOW - 33, blocks=True)
     assert calm(replace(small(), faults=(lost,))) == (
         "No problems found so far. Unknown: zookeeper. 30 partitions, all in sync."
     )

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication.login_rereading import LoginRereading
+from ktui.adapters.authentication.login_rereading import CredentialReloader
 from ktui.adapters.authentication.security import PasswordLogin, Security
 from ktui.tui.profiles.config import read_config
 
@@ -49,7 +49,7 @@ def change(secret: Path) -> None:
 
 async def test_a_file_is_read_again_by_itself_every_five_seconds(secret: Path, tmp_path: Path) -> None:
     now = [100.0]
-    rereading = LoginRereading(lambda: now[0])
+    rereading = CredentialReloader(lambda: now[0])
     before = security(tmp_path, '{ file = "secret" }')
     assert await rereading.reload(before) is None
     change(secret)
@@ -61,14 +61,14 @@ async def test_a_file_is_read_again_by_itself_every_five_seconds(secret: Path, t
 async def test_so_is_the_configuration_that_holds_it_itself(tmp_path: Path) -> None:
     before = security(tmp_path, '"old"')
     security(tmp_path, '"new"')
-    assert password_of(await LoginRereading(lambda: 1.0).reload(before)) == "new"
+    assert password_of(await CredentialReloader(lambda: 1.0).reload(before)) == "new"
 
 
 async def test_a_program_is_started_only_when_somebody_wants_it(secret: Path, tmp_path: Path) -> None:
     """It may ask for a password of its own."""
     before = security(tmp_path, f'{{ command = ["cat", "{secret}"] }}')
     change(secret)
-    rereading = LoginRereading(lambda: 100.0)
+    rereading = CredentialReloader(lambda: 100.0)
     assert await rereading.reload(before) is None
     rereading.retry_now()
     assert password_of(await rereading.reload(before)) == "new"

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.authentication.security import Mechanism, PasswordLogin, SecurityProtocol
-from ktui.adapters.changes.guard import Guard
+from ktui.adapters.changes.guard import ChangeGuard
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
@@ -19,7 +19,7 @@ from ktui.adapters.common.secret import Secret
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.profiles.config import COMMAND_ALIASES, Config, read_config
-from ktui.tui.profiles.key_names import key_name
+from ktui.tui.profiles.key_names import normalize_key_name
 from ktui.tui.profiles.profile import Profile
 
 
@@ -276,7 +276,7 @@ def test_what_must_not_be_seen_is_masked_in_values_and_keys(file: Path) -> None:
     ],
 )
 def test_protected_topics_are_the_same_in_one_text_and_in_a_list(file: Path, written: str) -> None:
-    guard = Guard(protected_topics=profile(file, f"protected_topics = {written}").protected_topics)
+    guard = ChangeGuard(protected_topics=profile(file, f"protected_topics = {written}").protected_topics)
     assert str(guard.protecting_pattern("payments-in")).lower() == "payments*"
     assert str(guard.protecting_pattern("audit-1")).lower() == "audit*"
     assert guard.protecting_pattern("orders") is None
@@ -333,7 +333,10 @@ client.rack = "eu-1a"
      ("shift+n", "N"), ("N, %", "N,%"), ("Esc", "escape"), ("percent_sign", "percent_sign"), (",", "comma")],
 )  # fmt: skip
 def test_keys_are_known_as_people_write_them(typed: str, key: str) -> None:
-    assert ",".join(str(key_name(one)) for one in ([typed] if typed == "," else typed.split(","))) == key
+    assert (
+        ",".join(str(normalize_key_name(one)) for one in ([typed] if typed == "," else typed.split(",")))
+        == key
+    )
 
 
 @pytest.mark.parametrize(("alias", "released"), COMMAND_ALIASES.items())

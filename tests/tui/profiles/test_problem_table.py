@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.problems.limits import OwnLimits
+from ktui.adapters.problems.limits import ProblemLimits
 from ktui.tui.profiles.config import read_config
 
 
-def limits_of(folder: Path, text: str) -> OwnLimits:
+def limits_of(folder: Path, text: str) -> ProblemLimits:
     file = folder / "config.toml"
     file.write_text(f'[profiles.a]\nbootstrap_servers = "one:9092"\n[profiles.a.problems]\n{text}\n')
     return read_config(file).profile("a").limits
@@ -21,7 +21,7 @@ def test_times_of_groups_and_keys_to_ignore(tmp_path: Path) -> None:
     told = limits_of(
         tmp_path, 'groups = { "nightly-*" = "12h" }\nignore = ["one-copy:test-*", "leaders-away"]'
     )
-    assert told == OwnLimits((("nightly-*", 43_200.0),), ("one-copy:test-*", "leaders-away"))
+    assert told == ProblemLimits((("nightly-*", 43_200.0),), ("one-copy:test-*", "leaders-away"))
 
 
 @pytest.mark.parametrize(

@@ -1,9 +1,9 @@
 from __future__ import annotations
 
 from ktui.adapters.rates.keys import CLUSTER
-from ktui.adapters.rates.view import EMPTY_VIEW
-from ktui.tui.text.application_rate import application_history, written
-from ktui.tui.text.header import Surroundings, segments
+from ktui.adapters.rates.view import EMPTY_RATES
+from ktui.tui.text.application_rate import application_history, split_produce_rate
+from ktui.tui.text.header import HeaderContext, header_segments
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import small
 from tests.tui.made_up_rates import rates
@@ -19,18 +19,19 @@ VIEW = rates(
 
 
 def test_what_applications_write_is_told_apart_from_internal_topics() -> None:
-    assert written(VIEW) == (14.5, 24.0)
+    assert split_produce_rate(VIEW) == (14.5, 24.0)
     assert [value for _, value in application_history(VIEW, 300)] == [None, 14.5, 14.5]
     assert any(
-        plain(each.runs) == "14 msg/s" for each in segments(small(), Surroundings("local", rates=VIEW))
+        plain(each.runs) == "14 msg/s"
+        for each in header_segments(small(), HeaderContext("local", rates=VIEW))
     )
 
 
 def test_what_is_left_by_rounding_is_nothing() -> None:
     still = rates({CLUSTER: (20.01,), "__consumer_offsets": (20.0,)})
-    assert written(still) == (0.0, 20.0)
+    assert split_produce_rate(still) == (0.0, 20.0)
     assert [value for _, value in application_history(still, 300)] == [0.0]
 
 
 def test_nothing_is_known_before_anybody_has_measured() -> None:
-    assert written(EMPTY_VIEW).by_applications is None
+    assert split_produce_rate(EMPTY_RATES).by_applications is None

@@ -4,21 +4,21 @@ from datetime import UTC
 
 from ktui.tui.text.chart_data import (
     SPANS,
-    ChartQuestion,
-    Measure,
+    ChartQuery,
+    ThroughputMeasure,
     chart_data,
     file_stem,
-    names_of,
-    subject_of,
-    title_of,
+    make_chart_subject,
+    subject_title,
+    subject_topics,
 )
-from ktui.widgets.charts.chart_picture import chart_picture
+from ktui.widgets.charts.chart_picture import render_chart
 from tests.tui.builders import NOW, small
 from tests.tui.made_up_rates import busy, rates
 
 
 def test_a_topic_with_its_partitions() -> None:
-    data = chart_data(ChartQuestion("orders", zone=UTC), busy(), small(), NOW)
+    data = chart_data(ChartQuery("orders", zone=UTC), busy(), small(), NOW)
     assert [series.name for series in data.series] == ["orders", "p0", "p1"]
     assert data.series[0].times == (NOW - 3, NOW - 2, NOW - 1, NOW)
     assert (data.start, data.end) == (NOW - 300, NOW)
@@ -27,72 +27,75 @@ def test_a_topic_with_its_partitions() -> None:
 
 def test_the_busiest_parts_only_and_in_their_own_order() -> None:
     samples = {("payments", i): (float(i),) for i in range(12)} | {"payments": (66.0,)}
-    data = chart_data(ChartQuestion("payments"), rates(samples), small(), NOW)
+    data = chart_data(ChartQuery("payments"), rates(samples), small(), NOW)
     assert [series.name for series in data.series] == ["payments", "p7", "p8", "p9", "p10", "p11"]
-    long = chart_data(ChartQuestion("payments", span=SPANS[1]), rates(samples), small(), NOW)
+    long = chart_data(ChartQuery("payments", span=SPANS[1]), rates(samples), small(), NOW)
     assert [series.name for series in long.series] == ["payments"]
 
 
 def test_the_cluster_with_its_brokers_and_several_topics() -> None:
-    assert [s.name for s in chart_data(ChartQuestion(None), busy(), small(), NOW).series] == [
+    assert [s.name for s in chart_data(ChartQuery(None), busy(), small(), NOW).series] == [
         "cluster", "broker 1", "broker 2",
     ]  # fmt: skip
-    two = chart_data(ChartQuestion("orders payments"), busy(), small(), NOW)
+    two = chart_data(ChartQuery("orders payments"), busy(), small(), NOW)
     assert [series.name for series in two.series] == ["orders", "payments"]
-    assert names_of("a  b a") == ("a", "b")
-    assert [s.name for s in chart_data(ChartQuestion(2), busy(), small(), NOW).series] == ["broker 2"]
+    assert subject_topics("a  b a") == ("a", "b")
+    assert [s.name for s in chart_data(ChartQuery(2), busy(), small(), NOW).series] == ["broker 2"]
 
 
 def test_marked_topics_and_partitions() -> None:
-    assert subject_of(("a", "b"), {}) == "a b"
-    assert subject_of(("orders",), {"orders": (0, 1), "payments": (3,)}) == "orders:0 orders:1 payments:3"
-    assert subject_of((), {}) is None
-    assert names_of("orders:0 orders:1 payments:3 a") == ("orders", "payments", "a")
-    data = chart_data(ChartQuestion("orders:1 payments:0"), busy(), small(), NOW)
+    assert make_chart_subject(("a", "b"), {}) == "a b"
+    assert (
+        make_chart_subject(("orders",), {"orders": (0, 1), "payments": (3,)})
+        == "orders:0 orders:1 payments:3"
+    )
+    assert make_chart_subject((), {}) is None
+    assert subject_topics("orders:0 orders:1 payments:3 a") == ("orders", "payments", "a")
+    data = chart_data(ChartQuery("orders:1 payments:0"), busy(), small(), NOW)
     assert [series.name for series in data.series] == ["orders-1", "payments-0"]
-    assert title_of("orders:1 payments:0") == "orders-1 payments-0"
-    of_one = chart_data(ChartQuestion("orders:0 orders:1"), busy(), small(), NOW)
+    assert subject_title("orders:1 payments:0") == "orders-1 payments-0"
+    of_one = chart_data(ChartQuery("orders:0 orders:1"), busy(), small(), NOW)
     assert [series.name for series in of_one.series] == ["p0", "p1"]
-    assert title_of("a b c d") == "4 topics"
-    assert title_of("a:0 a:1 a:2 a:3") == "4 partitions of a"
-    assert title_of("a:0 b:1 b:2 c:3") == "4 partitions"
+    assert subject_title("a b c d") == "4 topics"
+    assert subject_title("a:0 a:1 a:2 a:3") == "4 partitions of a"
+    assert subject_title("a:0 b:1 b:2 c:3") == "4 partitions"
 
 
 def test_of_many_that_are_named_the_busiest() -> None:
     names = [f"t{number:02}" for number in range(12)]
     view = rates({name: (float(number),) for number, name in enumerate(names)})
-    data = chart_data(ChartQuestion(" ".join(names)), view, small(), NOW)
+    data = chart_data(ChartQuery(" ".join(names)), view, small(), NOW)
     assert [series.name for series in data.series] == names[4:]
     assert data.note == "10s average; the 8 busiest"
 
 
 def test_bytes_are_an_estimate_and_say_so() -> None:
-    data = chart_data(ChartQuestion("payments", Measure.BYTES), busy(), small(), NOW)
+    data = chart_data(ChartQuery("payments", ThroughputMeasure.BYTES), busy(), small(), NOW)
     assert data.series[0].values == (600_000.0, 900_000.0, None, 1_215_000.0)
     assert data.unit == "bytes/s est."
     assert "estimate" in data.note
-    unknown = chart_data(ChartQuestion("audit.log", Measure.BYTES), busy(), small(), NOW)
+    unknown = chart_data(ChartQuery("audit.log", ThroughputMeasure.BYTES), busy(), small(), NOW)
     assert "average record size is unknown" in unknown.empty_text
 
 
 def test_each_point_is_the_mean_of_the_seconds_before() -> None:
     """What is written every other second is a line and no thicket; after that the line is at zero again."""
-    data = chart_data(ChartQuestion("a"), rates({"a": (8.0, 0.0) * 20 + (0.0,) * 10}), small(), NOW)
+    data = chart_data(ChartQuery("a"), rates({"a": (8.0, 0.0) * 20 + (0.0,) * 10}), small(), NOW)
     assert set(data.series[0].values[9:40]) == {4.0}
     assert data.series[0].values[-1] == 0.0
 
 
 def test_what_is_not_there_is_said() -> None:
-    assert "Topic nope does not exist" in chart_data(ChartQuestion("nope"), busy(), small(), NOW).empty_text
-    assert "Broker 9 was not found" in chart_data(ChartQuestion(9), busy(), small(), NOW).empty_text
-    kept = chart_data(ChartQuestion(None), busy(shortened="Only an hour is kept."), small(), NOW)
+    assert "Topic nope does not exist" in chart_data(ChartQuery("nope"), busy(), small(), NOW).empty_text
+    assert "Broker 9 was not found" in chart_data(ChartQuery(9), busy(), small(), NOW).empty_text
+    kept = chart_data(ChartQuery(None), busy(shortened="Only an hour is kept."), small(), NOW)
     assert kept.note.startswith("10s average; Only an hour is kept.")
 
 
 def test_axes_and_times_as_text() -> None:
     steps = (0.0,) * 150 + (1_000.0,) * 150
-    data = chart_data(ChartQuestion("a", zone=UTC), rates({"a": steps}), small(), NOW)
-    lines = chart_picture(data, 80, 16).text().splitlines()
+    data = chart_data(ChartQuery("a", zone=UTC), rates({"a": steps}), small(), NOW)
+    lines = render_chart(data, 80, 16).text().splitlines()
     assert lines[0].split()[-5:] == ["2026-11-23", "13:55:00", "to", "14:00:00", "UTC"]
     assert any(line.strip().startswith("1.0k┤") for line in lines)
     assert lines[-1].split() == ["13:55", "13:56", "13:57", "13:58", "13:59", "14:00"]
@@ -106,5 +109,5 @@ def test_file_names_every_system_takes() -> None:
 
 
 def test_the_cluster_and_a_broker_say_that_they_count_more_than_the_header() -> None:
-    notes = [chart_data(ChartQuestion(subject), busy(), small(), NOW).note for subject in (None, 2, "orders")]
+    notes = [chart_data(ChartQuery(subject), busy(), small(), NOW).note for subject in (None, 2, "orders")]
     assert ["includes internal topics" in note for note in notes] == [True, True, False]

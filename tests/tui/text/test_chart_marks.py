@@ -1,7 +1,7 @@
 from __future__ import annotations
 
-from ktui.tui.text.chart_data import SPANS, ChartQuestion, chart_data
-from ktui.tui.text.chart_marks import happenings
+from ktui.tui.text.chart_data import SPANS, ChartQuery, chart_data
+from ktui.tui.text.chart_marks import timeline_markers
 from ktui.widgets.text.cells import Tone
 from tests.tui.builders import NOW, small
 from tests.tui.made_up_rates import busy
@@ -11,20 +11,20 @@ HISTORY = _history(_topic_is_made, _controller_moves, _broker_2_dies)
 
 
 def test_brokers_that_left_and_another_controller_are_marks_and_new_topics_are_not() -> None:
-    assert [(each.words, each.tone) for each in happenings(HISTORY)] == [
+    assert [(each.words, each.tone) for each in timeline_markers(HISTORY)] == [
         ("controller 101 → 102", Tone.MUTED),
         ("broker 2 left", Tone.WARN),
     ]
 
 
 def test_a_mark_stays_when_the_broker_is_back() -> None:
-    (mark,) = happenings(_history(_broker_2_dies, _broker_2_returns))
+    (mark,) = timeline_markers(_history(_broker_2_dies, _broker_2_returns))
     assert mark == (NOW - 780, "broker 2 left", Tone.MUTED)
 
 
 def test_a_chart_has_those_of_its_time() -> None:
     hour, minutes = (
-        chart_data(ChartQuestion(None, span=span), busy(), small(), NOW, HISTORY).happened
+        chart_data(ChartQuery(None, span=span), busy(), small(), NOW, HISTORY).happened
         for span in (SPANS[1], SPANS[0])
     )
     assert (len(hour), len(minutes)) == (2, 0)

@@ -5,18 +5,18 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.events import ConfigsChanged, MovingChanged, SourceName, Stamp
-from ktui.adapters.timeline.entries import Entry
-from ktui.adapters.timeline.kinds import Kind
-from ktui.adapters.timeline.story import Story
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.timeline.story import EventGroup
 from ktui.tui.text.event_words import (
-    consequences,
-    folded,
-    outcome,
+    describe_consequences,
+    describe_entry,
+    describe_outcome,
+    entry_subject,
+    event_group_title,
+    event_group_tone,
     short_outcome,
-    story_tone,
-    subject,
-    title,
-    what_happened,
+    summarize_event_group,
 )
 from ktui.widgets.text.cells import Tone
 from tests.adapters.cluster.clusters import partition
@@ -31,7 +31,7 @@ def dead_broker() -> ScriptedCluster:
     return scripted
 
 
-def healed() -> Story:
+def healed() -> EventGroup:
     scripted = dead_broker()
     scripted.wait(40)
     rows = (partition(0), partition(1, 1, epoch=1), partition(2, 3))
@@ -41,17 +41,17 @@ def healed() -> Story:
 
 def test_a_dead_broker_in_one_line() -> None:
     (story,) = dead_broker().stories
-    assert title(story) == "broker 2 left"
-    assert consequences(story) == "2 leaders moved, 6 ISR shrinks"
-    assert outcome(story, story.started_at + 41) == "ongoing for 41s"
-    assert folded(story) == "broker 2 left: 2 leaders moved, 6 ISR shrinks, ongoing"
-    assert story_tone(story) is Tone.WARN
+    assert event_group_title(story) == "broker 2 left"
+    assert describe_consequences(story) == "2 leaders moved, 6 ISR shrinks"
+    assert describe_outcome(story, story.started_at + 41) == "ongoing for 41s"
+    assert summarize_event_group(story) == "broker 2 left: 2 leaders moved, 6 ISR shrinks, ongoing"
+    assert event_group_tone(story) is Tone.WARN
 
 
 def test_the_same_line_when_it_is_back() -> None:
     story = healed()
-    assert folded(story) == "broker 2 left: 2 leaders moved, 6 ISR shrinks, resolved after 41s"
-    assert story_tone(story) is Tone.NORMAL
+    assert summarize_event_group(story) == "broker 2 left: 2 leaders moved, 6 ISR shrinks, resolved after 41s"
+    assert event_group_tone(story) is Tone.NORMAL
 
 
 def test_leaders_that_move_back_are_not_counted_twice_and_what_came_first_is_first() -> None:
@@ -65,8 +65,8 @@ def test_leaders_that_move_back_are_not_counted_twice_and_what_came_first_is_fir
     scripted.wait(1)
     scripted.tell(scripted.topics(topic("a", partition(0), partition(1, 2, epoch=2), partition(2, 3))))
     (story,) = scripted.stories
-    assert story.counts[Kind.LEADER_MOVED] == 2
-    assert consequences(story) == "1 leader moved, 3 ISR shrinks"
+    assert story.counts[EventKind.LEADER_MOVED] == 2
+    assert describe_consequences(story) == "1 leader moved, 3 ISR shrinks"
     assert story.started_at == min(part.at for part in story.parts)
 
 
@@ -77,12 +77,14 @@ def test_partitions_that_are_moved_are_counted_with_where_they_leave() -> None:
         rows = [partition(at, 1, replicas=replicas, isr=replicas) for at in (0, 1)]
         scripted.tell(scripted.topics(replace(topic("a", *rows, partition(2)), moving=moving)))
         scripted.wait(5)
-    assert "2 partitions reassigned from broker 2" in [title(story) for story in scripted.stories]
+    assert "2 partitions reassigned from broker 2" in [event_group_title(story) for story in scripted.stories]
 
 
 def test_single_entries_say_what_happened_to_whom() -> None:
     story = healed()
-    said = {f"{subject(entry)} {what_happened(entry)}" for entry in map(story.entry, range(story.size))}
+    said = {
+        f"{entry_subject(entry)} {describe_entry(entry)}" for entry in map(story.entry, range(story.size))
+    }
     assert {
         "broker 2 left",
         "broker 2 joined",
@@ -99,7 +101,9 @@ def test_a_move_whose_aim_is_not_known_yet_names_none() -> None:
         scripted.tell(MovingChanged(scripted.stamp(), moving))
         scripted.wait(5)
     (story,) = scripted.stories
-    said = [f"{subject(entry)} {what_happened(entry)}" for entry in map(story.entry, range(story.size))]
+    said = [
+        f"{entry_subject(entry)} {describe_entry(entry)}" for entry in map(story.entry, range(story.size))
+    ]
     assert said == ["a-0 reassignment started", "a-0 reassignment ended, replicas remain 1,2,3"]
 
 
@@ -110,8 +114,8 @@ def test_many_changes_without_a_cause_are_counted_and_their_topics_named() -> No
     scripted.wait(1.5)
     scripted.tell(scripted.topics(topic("u")))
     many, one = scripted.stories
-    assert folded(many) == "5 topics created (t0, t1, t2, …)"
-    assert folded(one) == "u  topic created  3 partitions, RF 3"
+    assert summarize_event_group(many) == "5 topics created (t0, t1, t2, …)"
+    assert summarize_event_group(one) == "u  topic created  3 partitions, RF 3"
 
 
 @pytest.mark.parametrize(
@@ -128,7 +132,7 @@ def test_configuration(kind: str, name: str, changes: dict[str, str | None], sai
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"))
     scripted.tell(ConfigsChanged(scripted.stamp(), kind, name, changes))
-    words = folded(scripted.stories[0])
+    words = summarize_event_group(scripted.stories[0])
     assert words.isprintable()
     assert said is None or words == said
 
@@ -136,12 +140,14 @@ def test_configuration(kind: str, name: str, changes: dict[str, str | None], sai
 def test_a_source_that_is_stale_is_named_once() -> None:
     told = "zookeeper: ZooKeeper does not answer; its data is stale"
     assert (
-        what_happened(Entry(Kind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail=told))
+        describe_entry(TimelineEntry(EventKind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail=told))
         == "ZooKeeper does not answer"
     )
     assert (
-        what_happened(
-            Entry(Kind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail="poll: no broker is responding")
+        describe_entry(
+            TimelineEntry(
+                EventKind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail="poll: no broker is responding"
+            )
         )
         == "no broker is responding"
     )
@@ -154,7 +160,7 @@ def test_an_absence_whose_beginning_nobody_saw_has_no_duration() -> None:
     back = topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))
     scripted.tell(scripted.brokers(1, 2, 3), scripted.topics(back))
     (story,) = scripted.stories
-    assert (title(story), outcome(story), short_outcome(story, 0)) == (
+    assert (event_group_title(story), describe_outcome(story), short_outcome(story, 0)) == (
         "broker 2 joined",
         "resolved",
         "resolved",
@@ -168,4 +174,8 @@ def test_a_broker_that_is_back_before_its_replicas_were_missed_did_not_heal_in_n
     scripted.wait(0.3)
     scripted.tell(scripted.brokers(1, 2, 3))
     (story,) = scripted.stories
-    assert (title(story), outcome(story), short_outcome(story, 0)) == ("broker 3 left", "", "")
+    assert (event_group_title(story), describe_outcome(story), short_outcome(story, 0)) == (
+        "broker 3 left",
+        "",
+        "",
+    )

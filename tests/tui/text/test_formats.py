@@ -4,9 +4,9 @@ from datetime import timedelta, timezone
 
 import pytest
 
-from ktui.tui.cli.cluster.status_json import iso
+from ktui.tui.cli.cluster.status_json import iso_timestamp
 from ktui.tui.text import formats
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from tests.tui.builders import NOW
 
 
@@ -23,9 +23,9 @@ def test_sizes_fit_into_five_cells(value: int | None, shown: str) -> None:
 
 
 def test_sizes_in_words() -> None:
-    assert formats.size_in_words(None) == formats.size_in_words(-1) == "?"
-    assert formats.size_in_words(1) == "1 byte"
-    assert formats.size_in_words(41 * 1024**3) == "41 GiB"
+    assert formats.size_with_unit(None) == formats.size_with_unit(-1) == "?"
+    assert formats.size_with_unit(1) == "1 byte"
+    assert formats.size_with_unit(41 * 1024**3) == "41 GiB"
 
 
 @pytest.mark.parametrize(
@@ -61,7 +61,7 @@ def test_counts_and_percents() -> None:
 
 
 def test_times_are_local_or_utc() -> None:
-    local = Times(zone=timezone(timedelta(hours=2), "HERE"))
+    local = TimeFormatter(zone=timezone(timedelta(hours=2), "HERE"))
     assert local.short(NOW - 91, NOW) == "15:58:29"
     assert local.full(NOW) == "2026-11-23 16:00:00 HERE"
     utc = local.toggled()
@@ -73,5 +73,5 @@ def test_times_are_local_or_utc() -> None:
 
 @pytest.mark.parametrize("at", [NOW * 1_000, NOW * 1_000_000])
 def test_a_timestamp_in_microseconds_or_nanoseconds_is_not_known(at: float) -> None:
-    assert Times().short(at, NOW) == Times().exact(at, NOW) == "?"
-    assert iso(at) is None
+    assert TimeFormatter().short(at, NOW) == TimeFormatter().exact(at, NOW) == "?"
+    assert iso_timestamp(at) is None

@@ -5,11 +5,11 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.client.connections.config import COLORS
-from ktui.adapters.cluster.model import NO_BROKER, ClusterSnapshot, Fault
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.tui.problems.verdict import verdict
-from ktui.tui.text.header import BADGES, Surroundings, age_line, segments, silence
-from ktui.tui.text.times import Times
+from ktui.adapters.cluster.model import NO_BROKER, ClusterSnapshot, ReadFailure
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.tui.problems.verdict import health_verdict
+from ktui.tui.text.header import BADGES, HeaderContext, age_line, header_segments, stale_age
+from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.brokers.rows import rows
 from ktui.tui.views.overview.broker_panel import broker_panel
 from ktui.tui.views.overview.facts import OverviewFacts
@@ -21,21 +21,25 @@ OK = topic("orders", 2)
 
 
 def shown(snapshot: ClusterSnapshot, width: int = 80, **around: object) -> str:
-    judged = verdict(snapshot, ProblemWatch().check(snapshot, now=NOW), times=Times(is_utc=True), now=NOW)
-    surroundings = Surroundings("local", verdict=judged, age=age_line(0.1, 1.0), **around)  # type: ignore[arg-type]
-    return plain(arrange(segments(snapshot, surroundings), width)).rstrip()
+    judged = health_verdict(
+        snapshot, ProblemDetector().check(snapshot, now=NOW), times=TimeFormatter(is_utc=True), now=NOW
+    )
+    surroundings = HeaderContext("local", verdict=judged, age=age_line(0.1, 1.0), **around)  # type: ignore[arg-type]
+    return plain(arrange(header_segments(snapshot, surroundings), width)).rstrip()
 
 
 def test_a_cluster_is_not_ok_because_a_controller_still_answers() -> None:
-    unanswered = replace(small(), faults=(Fault(*NO_BROKER, "silent", NOW, blocks=True),))
+    unanswered = replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),))
     line = shown(unanswered)
     assert "✕ All 3 brokers unreachable since 14:00:00" in line
     assert "?/3 brokers" in line
-    around = Surroundings("local", age=age_line(0.1, 1.0))
-    assert Tone.GOOD not in {run.tone for part in segments(unanswered, around) for run in part.runs}
+    around = HeaderContext("local", age=age_line(0.1, 1.0))
+    assert Tone.GOOD not in {run.tone for part in header_segments(unanswered, around) for run in part.runs}
     seen = OverviewFacts(unanswered, NOW)
     assert all(plain(row.line).endswith("?") for row in broker_panel(seen, 60, 3).rows)
-    assert {plain(row.cells[3]) for row in rows(unanswered, Times(is_utc=True), NOW)} == {"no response"}
+    assert {plain(row.cells[3]) for row in rows(unanswered, TimeFormatter(is_utc=True), NOW)} == {
+        "no response"
+    }
 
 
 def test_the_header_of_a_healthy_cluster() -> None:
@@ -80,8 +84,8 @@ def test_the_order_in_which_the_header_gets_narrow() -> None:
 def test_a_cluster_wears_the_badge_of_its_profile(
     color: str | None, environment: str | None, tones: list[Tone]
 ) -> None:
-    around = Surroundings("prod-eu", environment, color, age=age_line(0.1, 1.0))
-    runs = [segment.runs[0] for segment in segments(small(), around)][: len(tones)]
+    around = HeaderContext("prod-eu", environment, color, age=age_line(0.1, 1.0))
+    runs = [segment.runs[0] for segment in header_segments(small(), around)][: len(tones)]
     assert [run.text.strip() for run in runs] == ["prod-eu", *([environment] if environment else [])]
     assert [run.tone for run in runs] == tones
 
@@ -104,6 +108,6 @@ def test_the_age_counts_only_beyond_two_periods() -> None:
     assert age_line(None, 1.0) == ()
     assert plain(age_line(0.0, 1.0, paused_s=5.0)) == "PAUSED 5s"
     assert age_line(3.0, 1.0)[0].tone is Tone.WARN
-    assert silence(3.0, 1.0) is None
-    assert silence(14.0, 1.0) == 14.0
-    assert silence(None, 1.0) is None
+    assert stale_age(3.0, 1.0) is None
+    assert stale_age(14.0, 1.0) == 14.0
+    assert stale_age(None, 1.0) is None

@@ -5,7 +5,7 @@ from dataclasses import replace
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Migration, Mode
 from ktui.tui.cli.cluster.status_json import status_document
 from ktui.tui.cli.cluster.status_text import status_lines
-from ktui.tui.text.migration import copied_words, migration_lines, sides_words
+from ktui.tui.text.migration import describe_broker_modes, dual_write_status, migration_lines
 from ktui.widgets.text.cells import Tone, plain
 from tests.tui.builders import NOW, broker, small
 
@@ -33,19 +33,22 @@ def test_without_zookeeper_the_copy_is_not_seen() -> None:
 
 def test_a_copy_that_falls_behind_and_one_that_has_not_begun() -> None:
     undated = migrating(replace(MIGRATION, copied_at=None))
-    assert copied_words(undated, NOW) == ("ZooKeeper is at offset 4,981 of 4,999", Tone.NORMAL)
+    assert dual_write_status(undated, NOW) == ("ZooKeeper is at offset 4,981 of 4,999", Tone.NORMAL)
     behind = "ZooKeeper is at offset 4,981 of 4,999, 18 records behind, written 1m ago"
-    assert copied_words(migrating(), NOW + 60) == (behind, Tone.WARN)
+    assert dual_write_status(migrating(), NOW + 60) == (behind, Tone.WARN)
     unseen = replace(migrating(), quorum=None)
-    assert copied_words(unseen, NOW)[0] == "ZooKeeper is at offset 4,981, written 2s ago"
+    assert dual_write_status(unseen, NOW)[0] == "ZooKeeper is at offset 4,981, written 2s ago"
     nothing = migrating(replace(MIGRATION, copied_offset=None))
-    assert copied_words(nothing, NOW) == ("nothing has been copied to ZooKeeper yet", Tone.WARN)
+    assert dual_write_status(nothing, NOW) == ("nothing has been copied to ZooKeeper yet", Tone.WARN)
 
 
 def test_brokers_of_both_sides() -> None:
     gone = replace(migrating(), brokers=(broker(3, BrokerState.MISSING),))
-    assert sides_words(gone, replace(MIGRATION, zookeeper_brokers=())) == "no broker is up"
-    assert sides_words(migrating(), replace(MIGRATION, zookeeper_brokers=())) == "1, 2, 3 in KRaft mode"
+    assert describe_broker_modes(gone, replace(MIGRATION, zookeeper_brokers=())) == "no broker is up"
+    assert (
+        describe_broker_modes(migrating(), replace(MIGRATION, zookeeper_brokers=()))
+        == "1, 2, 3 in KRaft mode"
+    )
 
 
 def test_the_shell_says_the_same() -> None:

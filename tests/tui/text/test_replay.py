@@ -5,19 +5,19 @@ from datetime import UTC, datetime, timedelta, timezone
 
 import pytest
 
-from ktui.adapters.recordings.playing import Playing
-from ktui.tui.text.replay import beyond, moment_of, replay_line
-from ktui.tui.text.times import Times
+from ktui.adapters.recordings.playing import PlaybackStatus
+from ktui.tui.text.replay import out_of_range_message, parse_seek_target, replay_line
+from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import plain
 
 BEGAN = datetime(2026, 11, 24, 23, 50, tzinfo=UTC).timestamp()
-PLAYING = Playing(at=BEGAN + 60, begins_at=BEGAN, ends_at=BEGAN + 3_600)
-AN_HOUR_AHEAD = Times(zone=timezone(timedelta(hours=1)))
+PLAYING = PlaybackStatus(at=BEGAN + 60, begins_at=BEGAN, ends_at=BEGAN + 3_600)
+AN_HOUR_AHEAD = TimeFormatter(zone=timezone(timedelta(hours=1)))
 
 
 def test_the_header_says_what_it_does() -> None:
     def said(**changed: object) -> str:
-        return plain(replay_line(replace(PLAYING, **changed), PLAYING.at, Times(is_utc=True)))  # type: ignore[arg-type]
+        return plain(replay_line(replace(PLAYING, **changed), PLAYING.at, TimeFormatter(is_utc=True)))  # type: ignore[arg-type]
 
     assert said() == "REPLAY 23:51:00Z"
     assert said(speed=0.5) == "REPLAY 23:51:00Z 0.5x"
@@ -51,28 +51,28 @@ def test_the_header_says_what_it_does() -> None:
     ],
 )
 def test_moments_are_understood(text: str, after_s: float) -> None:
-    assert moment_of(text, PLAYING, Times(is_utc=True)) == pytest.approx(BEGAN + after_s)
+    assert parse_seek_target(text, PLAYING, TimeFormatter(is_utc=True)) == pytest.approx(BEGAN + after_s)
 
 
 def test_moments_are_of_the_zone_that_is_shown() -> None:
-    assert moment_of("01:00", PLAYING, AN_HOUR_AHEAD) == pytest.approx(BEGAN + 600)
-    assert moment_of("2026-11-25T01:00", PLAYING, AN_HOUR_AHEAD) == pytest.approx(BEGAN + 600)
-    assert moment_of("00:00z", PLAYING, AN_HOUR_AHEAD) == pytest.approx(BEGAN + 600)
+    assert parse_seek_target("01:00", PLAYING, AN_HOUR_AHEAD) == pytest.approx(BEGAN + 600)
+    assert parse_seek_target("2026-11-25T01:00", PLAYING, AN_HOUR_AHEAD) == pytest.approx(BEGAN + 600)
+    assert parse_seek_target("00:00z", PLAYING, AN_HOUR_AHEAD) == pytest.approx(BEGAN + 600)
 
 
 @pytest.mark.parametrize("text", ["", "noon", "25:00", "12:60", "5", "+", "1x", "99:99:99", "2026-13-01"])
 def test_what_is_no_moment_is_refused(text: str) -> None:
     with pytest.raises(ValueError, match="is not a valid time"):
-        moment_of(text, PLAYING, Times(is_utc=True))
+        parse_seek_target(text, PLAYING, TimeFormatter(is_utc=True))
 
 
 def test_a_moment_outside_the_recording_is_told() -> None:
-    utc = Times(is_utc=True)
-    assert beyond(moment_of("0:10", PLAYING, utc), PLAYING, utc) == ""
+    utc = TimeFormatter(is_utc=True)
+    assert out_of_range_message(parse_seek_target("0:10", PLAYING, utc), PLAYING, utc) == ""
     before, after = "2026-11-24 02:14:00 UTC", "2026-11-25 02:14:00 UTC"
-    assert beyond(moment_of(before, PLAYING, utc), PLAYING, utc) == (
+    assert out_of_range_message(parse_seek_target(before, PLAYING, utc), PLAYING, utc) == (
         f"{before} is before the start of the recording (2026-11-24 23:50:00 UTC)."
     )
-    assert beyond(moment_of(after, PLAYING, utc), PLAYING, utc) == (
+    assert out_of_range_message(parse_seek_target(after, PLAYING, utc), PLAYING, utc) == (
         f"{after} is after the end of the recording (2026-11-25 00:50:00 UTC)."
     )

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui.adapters.cluster.model import ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.tui.cli.cluster.status_text import status_lines
 from ktui.tui.views.overview.broker_panel import broker_panel
 from ktui.tui.views.overview.facts import OverviewFacts
@@ -38,6 +38,6 @@ def test_a_replay_needs_no_right() -> None:
 
 
 def test_a_log_that_cannot_be_read_is_said_whether_it_was_read_before_or_not() -> None:
-    fault = Fault("metadata log", "controllers", "needs ClusterAction", NOW, blocks=True)
+    fault = ReadFailure("metadata log", "controllers", "needs ClusterAction", NOW, blocks=True)
     for sources in (("poll",), ("metadata-log", "poll")):
         assert ASKED in lines_of(replace(small(), sources=sources, faults=(fault,)))

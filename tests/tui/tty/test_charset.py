@@ -8,11 +8,11 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui.tui.console.settings import ConsoleLook
+from ktui.tui.console.settings import ConsoleAppearance
 from ktui.tui.text import sanitise
 from ktui.tui.text.sanitise import safe
-from ktui.tui.tty.charset import Charset, charset_for
-from ktui.widgets.text.ascii_signs import SIGNS, TABLE
+from ktui.tui.tty.charset import Charset, detect_charset
+from ktui.widgets.text.ascii_signs import REPLACED_SYMBOLS, TABLE
 from ktui.widgets.text.fitting import text_width
 from tests.support.programs.terminal import ROOT, Terminal
 from tests.tui.builders import kraft, small, topic, without_broker_2
@@ -25,7 +25,7 @@ UTF8 = {"LANG": "en_US.UTF-8", "TERM": "xterm-256color"}
 @pytest.fixture(autouse=True)
 def show_everything_again() -> Iterator[None]:
     yield
-    sanitise.show_only(str.isprintable)
+    sanitise.set_printable_check(str.isprintable)
 
 
 @pytest.mark.parametrize(
@@ -52,11 +52,11 @@ def show_everything_again() -> Iterator[None]:
 def test_what_the_surroundings_say(
     environ: dict[str, str], wants_ascii: bool | None, charset: Charset
 ) -> None:
-    assert charset_for(wants_ascii, environ) is charset
+    assert detect_charset(wants_ascii, environ) is charset
 
 
 def test_every_sign_is_one_cell_and_so_is_what_is_drawn_for_it() -> None:
-    for sign in SIGNS:
+    for sign in REPLACED_SYMBOLS:
         plain = sign.translate(TABLE)
         assert plain.isascii()
         assert (len(plain), text_width(sign)) == (1, 1), sign
@@ -69,7 +69,7 @@ def test_zero_differs_from_a_gap_and_every_step_of_a_sparkline_from_the_others()
 
 
 async def test_no_screen_has_more_than_ascii() -> None:
-    look = ConsoleLook(charset=Charset.ASCII_SIGNS)
+    look = ConsoleAppearance(charset=Charset.ASCII_SIGNS)
     async with console(without_broker_2(small()), size=(120, 40), look=look) as shown:
         await shown.move(busy())
         for key in (*"123", "enter", *"4579", "question_mark", "escape", "c", "ctrl+p"):
@@ -97,7 +97,9 @@ def test_no_byte_above_ascii_and_no_colour_reach_the_terminal() -> None:
 async def test_names_are_shown_as_they_are_but_signs_in_them_are_escaped() -> None:
     names = ("zahlungen-für-größe", "注文", "a→b")
     snapshot = kraft([topic(name) for name in names])
-    async with console(snapshot, size=(120, 24), look=ConsoleLook(charset=Charset.ASCII_SIGNS)) as shown:
+    async with console(
+        snapshot, size=(120, 24), look=ConsoleAppearance(charset=Charset.ASCII_SIGNS)
+    ) as shown:
         await shown.press("3")
         assert "zahlungen-für-größe" in shown.text
         assert "注文" in shown.text
@@ -106,7 +108,7 @@ async def test_names_are_shown_as_they_are_but_signs_in_them_are_escaped() -> No
 
 async def test_a_terminal_without_utf8_gets_nothing_that_it_cannot_show() -> None:
     snapshot = kraft([topic("größe"), topic("注文")])
-    async with console(snapshot, size=(120, 24), look=ConsoleLook(charset=Charset.ASCII)) as shown:
+    async with console(snapshot, size=(120, 24), look=ConsoleAppearance(charset=Charset.ASCII)) as shown:
         await shown.press("3")
         assert "gr\\xf6\\xdfe" in shown.text
         assert "\\u6ce8\\u6587" in shown.text

@@ -8,7 +8,7 @@ from typing import Final
 
 import pytest
 
-from ktui.tui.tty.crash import crashed, report_of
+from ktui.tui.tty.crash import format_crash_report, report_crash
 from tests.support.programs.terminal import ROOT, Terminal
 
 SECRETS: Final = ("hunter2", "payments-eu", "broker7.corp.example")
@@ -36,7 +36,7 @@ def fails() -> None:
 def test_the_report_says_where_and_what_kind_and_no_value() -> None:
     with pytest.raises(ValueError, match="hunter2") as caught:
         fails()
-    text = report_of(caught.value)
+    text = format_crash_report(caught.value)
     assert "builtins.ValueError  (message omitted)" in text
     assert "in fails" in text
     assert "textual 8." in text
@@ -52,7 +52,7 @@ def test_what_speaks_of_code_alone_is_quoted_and_causes_are_told() -> None:
 
     with pytest.raises(AttributeError) as caught:
         broken()
-    text = report_of(caught.value)
+    text = format_crash_report(caught.value)
     assert "AttributeError: 'NoneType' object has no attribute 'rows'" in text
     assert "caused by" in text
     assert "KeyError  (message omitted)" in text
@@ -62,7 +62,7 @@ def test_what_speaks_of_code_alone_is_quoted_and_causes_are_told() -> None:
 def test_where_no_report_can_be_written_it_says_so(tmp_path: Path) -> None:
     in_the_way = tmp_path / "file"
     in_the_way.touch()
-    assert "The crash report could not be written" in crashed(ValueError("x"), folder=in_the_way)
+    assert "The crash report could not be written" in report_crash(ValueError("x"), folder=in_the_way)
 
 
 @pytest.mark.thorough_except("compose")
@@ -99,7 +99,7 @@ def test_of_a_group_each_error_is_told_and_no_folder_of_this_machine() -> None:
 
     with pytest.raises(ExceptionGroup) as caught:
         grouped()
-    text = report_of(caught.value)
+    text = format_crash_report(caught.value)
     assert "ImportError: cannot import name 'a' from 'b' (b/__init__.py)" in text
     assert "KeyError  (message omitted)" in text
     assert [word for word in ("zoe", "hunter2", "payments-eu") if word in text] == []

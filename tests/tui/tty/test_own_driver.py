@@ -10,14 +10,14 @@ from textual import events
 from textual.message import Message
 
 from ktui.tui.tty import own_driver
-from ktui.tui.tty.own_driver import OwnDriver, _SelectableEvent
+from ktui.tui.tty.own_driver import BlockingInputDriver, _SelectableEvent
 from tests.support.patience import PATIENCE_S
 
 
 def test_a_terminal_that_is_gone_is_not_read_again_and_again(monkeypatch: pytest.MonkeyPatch) -> None:
     reads = list[bytes]()
     read = os.read
-    driver = OwnDriver.__new__(OwnDriver)
+    driver = BlockingInputDriver.__new__(BlockingInputDriver)
     driver.fileno, keyboard = os.pipe()
     driver.exit_event, driver._debug = _SelectableEvent(), False
 
@@ -37,7 +37,7 @@ def test_a_terminal_that_is_gone_is_not_read_again_and_again(monkeypatch: pytest
 
 def _reading(keyboard: bytes, monkeypatch: pytest.MonkeyPatch) -> tuple[list[str], list[Exception]]:
     """Keys that come of these bytes, at the end of which the driver ends, and errors that end the application."""
-    driver, keys, errors = OwnDriver.__new__(OwnDriver), list[str](), list[Exception]()
+    driver, keys, errors = BlockingInputDriver.__new__(BlockingInputDriver), list[str](), list[Exception]()
     driver.fileno, end = os.pipe()
     driver.exit_event, driver._debug, driver._report_error = _SelectableEvent(), False, errors.append
 
@@ -75,7 +75,7 @@ def test_who_reads_keys_wakes_for_keys_and_for_the_end_only(monkeypatch: pytest.
         return select(sources, [], [], patience_s)
 
     monkeypatch.setattr(own_driver, "select", noted)
-    driver, came = OwnDriver.__new__(OwnDriver), SimpleQueue[Message]()
+    driver, came = BlockingInputDriver.__new__(BlockingInputDriver), SimpleQueue[Message]()
     driver.fileno, keyboard = os.pipe()
     driver.exit_event, driver._debug = _SelectableEvent(), False
     monkeypatch.setattr(driver, "process_message", came.put)

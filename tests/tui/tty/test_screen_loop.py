@@ -2,10 +2,10 @@ from __future__ import annotations
 
 import asyncio
 
-from ktui.tui.tty.own_app import OwnApp
+from ktui.tui.tty.own_app import BaseApp
 
 
-class NotingApp(OwnApp[tuple[bool, bool]]):
+class NotingApp(BaseApp[tuple[bool, bool]]):
     """Looks whether the way is taken while it works, and from another thread while it waits."""
 
     async def on_mount(self) -> None:

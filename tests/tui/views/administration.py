@@ -8,8 +8,8 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -30,8 +30,8 @@ class Stage:
             self.admin.put(one.name, ((1, 2, 3),) * one.partition_count, is_internal=one.is_internal)
             self.admin.configs[one.name] = {}
         self.little = LittleCluster(self.admin, topics={"payments": {"retention.ms": "1000"}})
-        paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-        operator = Operator(self.admin, ConnectionConfig(), paths=paths, patience=Patience(0.1, 0.01))
+        paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+        operator = ChangeExecutor(self.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
         self.cluster = SimpleNamespace(operator=operator, pool=SilentPool())
 
     def sent(self, api: ApiKey) -> list[Any]:

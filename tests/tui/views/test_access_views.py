@@ -9,7 +9,7 @@ from ktui.adapters.acls.model import AclEntry, Quota, ScramUser
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 from ktui.adapters.polling import topic_details
 from ktui.adapters.polling.topic_details import TopicDetails
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.views.acls import view as access
 from ktui.tui.views.quotas import view as quotas_view
 from ktui.tui.views.topic.tabs import access as tab
@@ -96,7 +96,7 @@ async def test_old_rules_say_since_when_they_are_not_read(rules: Answering, wher
     async with console(small(), cluster=Cluster()) as ui:
         await go(ui, where)
         if where.startswith("topic"):
-            await ui.app.show_place(Place(ScreenName.TOPIC, "orders", "access"))
+            await ui.app.show_place(Location(ScreenName.TOPIC, "orders", "access"))
         await ui.until(lambda: "User:alice" in ui.text)
         rules(AuthorizationError(31, "X", "needs Describe on Cluster"))
         await ui.pass_time(10)
@@ -110,7 +110,7 @@ async def test_what_may_be_done_with_a_topic_and_why(rules: Answering) -> None:
     rules(RULES)
     async with console(small(), cluster=Cluster(), size=(120, 30)) as ui:
         await go(ui, "topic orders")
-        await ui.app.show_place(Place(ScreenName.TOPIC, "orders", "access"))
+        await ui.app.show_place(Location(ScreenName.TOPIC, "orders", "access"))
         await ui.until(lambda: "[access]" in ui.text and "User:alice" in ui.text)
         assert ui.line_with("User:alice").split() == ["User:alice", "✓", "✓", "-", "-", "✕", "-", "-", "-"]
         assert ui.line_with("all other principals").split()[3:] == ["✓", "-", "-", "-", "-", "-", "-", "-"]

@@ -11,11 +11,11 @@ from typing import Any
 import pytest
 from textual import events
 
-from ktui.adapters.changes.operator import Paths
+from ktui.adapters.changes.operator import ChangePaths
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.tui.dialogs import asking
 from ktui.tui.dialogs.host import show_change
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from tests.tui.builders import NOW, kraft, partition, topic
 from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage, on_topics, opened
@@ -202,7 +202,7 @@ async def test_records_deleted_up_to_an_offset_by_the_typed_name(stage: Stage) -
 @pytest.mark.thorough
 async def test_a_typed_time_is_of_the_zone_that_is_shown_and_the_plan_names_it(stage: Stage) -> None:
     async with on_topics(stage) as ui:
-        ui.app.state.times = Times(zone=timezone(timedelta(hours=-5)))
+        ui.app.state.times = TimeFormatter(zone=timezone(timedelta(hours=-5)))
         await ui.press("G", "colon")
         await ui.type("delete-records payments")
         await opened(ui, "enter")
@@ -377,7 +377,9 @@ async def test_a_deleted_topic_is_offered_again_with_what_it_had(
     stage: Stage, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
-    stage.cluster.operator._paths = replace(stage.cluster.operator._paths, definitions=Paths().definitions)
+    stage.cluster.operator._paths = replace(
+        stage.cluster.operator._paths, definitions=ChangePaths().definitions
+    )
     stage.admin.configs["payments"] = {"retention.ms": "3600000", "max.message.bytes": "9"}
     snapshot = replace(SNAPSHOT, cluster_id=stage.admin.cluster_id)
     async with console(snapshot, cluster=stage.cluster) as ui:

@@ -8,8 +8,8 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 
 from ktui.adapters.client.connections.blocking.guard import unanswered_brokers
-from ktui.adapters.client.connections.blocking.slots import ClusterSlots, Unanswered
-from ktui.adapters.cluster.model import NO_BROKER, OTHER_CLUSTER, Fault
+from ktui.adapters.client.connections.blocking.slots import ClusterSlots, UnansweredRequest
+from ktui.adapters.cluster.model import NO_BROKER, OTHER_CLUSTER, ReadFailure
 from tests.tui.builders import NOW, kraft, small, topic, without_broker_2, zookeeper
 from tests.tui.harness import console
 
@@ -52,7 +52,7 @@ async def test_why_no_broker_answers_any_more_is_said() -> None:
     """A hop that is dead looks like dead brokers."""
     async with console(small()) as ui:
         ui.feed.error = "cannot open an SSH connection to bastion: Connection refused"
-        await ui.give(replace(small(), faults=(Fault(*NO_BROKER, "silent", NOW, blocks=True),)))
+        await ui.give(replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),)))
         assert "✕ All 3 brokers unreachable" in ui.header
         for key in "123":
             await ui.press(key)
@@ -66,7 +66,9 @@ async def test_refresh_switches_clusters_only_while_another_cluster_responds() -
     cluster = Mock(switch_to_replacement=AsyncMock())
     async with console(small(), cluster=cluster) as ui:
         ui.feed.error = "b1:9092 belongs to cluster B, not A"
-        await ui.give(replace(small(), faults=(Fault(*OTHER_CLUSTER, ui.feed.error, NOW, blocks=True),)))
+        await ui.give(
+            replace(small(), faults=(ReadFailure(*OTHER_CLUSTER, ui.feed.error, NOW, blocks=True),))
+        )
         assert "unless --expect-cluster-id is set." in ui.text
         await ui.press("r")
         await ui.give(small())
@@ -112,7 +114,7 @@ async def test_withheld_requests_are_retried_by_their_command_and_not_by_refresh
         cluster_id = ui.app.state.snapshot.cluster_id
         slot = ClusterSlots(cluster_id).for_broker(1)
         assert slot.lock.try_acquire()
-        slot.write(Unanswered(sent_at=0, overdue_at=0))
+        slot.write(UnansweredRequest(sent_at=0, overdue_at=0))
         slot.lock.release()
         await ui.press("r")
         assert unanswered_brokers(cluster_id) == [1]
@@ -295,7 +297,7 @@ async def test_read_only_offers_no_changes() -> None:
 
 
 async def test_what_could_not_be_read_is_said_where_rows_stay() -> None:
-    fault = Fault("log dirs", "broker 3", "did not answer in 2 s", NOW - 5)
+    fault = ReadFailure("log dirs", "broker 3", "did not answer in 2 s", NOW - 5)
     async with console(replace(small(), faults=(fault,))) as ui:
         await ui.press("3")
         assert ui.line_with("log dirs").startswith("▲ log dirs, broker 3: did not answer in 2 s  for 5s")
@@ -322,7 +324,7 @@ async def test_the_feed_is_told_which_topics_are_in_sight() -> None:
 
 async def test_nothing_from_the_cluster_steers_the_terminal() -> None:
     evil = "a\x1b]0;owned\x07\x9b2J\u202e"
-    faults = (Fault(evil, evil, evil, NOW),)
+    faults = (ReadFailure(evil, evil, evil, NOW),)
     snapshot = kraft([topic(evil, 2)], cluster_id=evil, metadata_version=evil, faults=faults)
     async with console(snapshot, name=evil, environment=evil) as ui:
         for keys in (("1",), ("2",), ("3",), ("3", "enter"), ("4",), ("5",), ("9",), ("3", "slash")):

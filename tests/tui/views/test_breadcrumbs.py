@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.views.breadcrumbs import breadcrumb_line
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import small
@@ -14,20 +14,20 @@ from tests.tui.harness import console
 @pytest.mark.parametrize(
     ("places", "text"),
     [
-        ([Place("groups")], ""),
+        ([Location("groups")], ""),
         (
-            [Place("groups"), Place("group", "reports"), Place("why", "reports")],
+            [Location("groups"), Location("group", "reports"), Location("why", "reports")],
             "Groups › reports › lag causes",
         ),
         (
-            [Place("brokers"), Place("broker", 3), Place("broker-settings", 3)],
+            [Location("brokers"), Location("broker", 3), Location("broker-settings", 3)],
             "Brokers › broker 3 › configs",
         ),
-        ([Place("tail"), Place("tail", "orders")], "Records › orders"),
-        ([Place("topics"), *(Place("topic", name) for name in "abcd")], "… › a › b › c › d"),
+        ([Location("tail"), Location("tail", "orders")], "Records › orders"),
+        ([Location("topics"), *(Location("topic", name) for name in "abcd")], "… › a › b › c › d"),
     ],
 )
-def test_the_way_is_named(places: list[Place], text: str) -> None:
+def test_the_way_is_named(places: list[Location], text: str) -> None:
     assert plain(breadcrumb_line(places)) == text
 
 

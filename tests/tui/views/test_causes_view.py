@@ -10,10 +10,10 @@ import pytest
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.common.masking import MaskRule
-from ktui.adapters.groups.causes.facts import BrokerTrouble, BusyKey, GroupFacts
+from ktui.adapters.groups.causes.facts import BrokerIssue, GroupFacts, HotKey
 from ktui.adapters.groups.model import LagStatus
-from ktui.tui.actions.page_stack import Place
-from ktui.tui.kinds.groups import GroupHere
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.kinds.groups import SelectedGroup
 from ktui.tui.views.causes import view as causes_view
 from tests.adapters.groups.causes.made_facts import NOW, commits, group, member, part, unread, written
 from tests.tui.builders import small, without_broker_2
@@ -40,7 +40,7 @@ def told(monkeypatch: pytest.MonkeyPatch) -> list[GroupFacts | AdapterError]:
                 raise answer
             return answer
 
-    monkeypatch.setattr(causes_view, "Inspection", Inspection)
+    monkeypatch.setattr(causes_view, "GroupInspection", Inspection)
     return answers
 
 
@@ -95,7 +95,7 @@ async def test_the_cause_of_an_earlier_visit_is_not_shown(told: list[GroupFacts 
         await ui.until(lambda: "stuck on one record" in ui.text)
         await ui.press("escape")
         told[:] = [NoResponseError("it is busy")]
-        await ui.pass_time(causes_view.OLD_S + 1)
+        await ui.pass_time(causes_view.MAX_DIAGNOSIS_AGE_S + 1)
         await ui.press("W")
         await ui.until(lambda: "it is busy" in ui.text)
         assert "stuck on one record" not in ui.text
@@ -110,7 +110,7 @@ async def test_the_record_is_still_known_after_a_look_at_another_group(
         await ui.until(lambda: "stuck on one record" in ui.text and "R skip record" in ui.keys)
         told[:] = [group(part(1, end=50, committed=7, owner=None))]
         for name in ("archiver", "billing"):
-            await ui.app.dispatch.go(Place("why", name))
+            await ui.app.dispatch.go(Location("why", name))
             await ui.pass_time(3)
         await ui.until(lambda: "stopped at orders-1 @ 7: press R to skip it" in ui.text)
 
@@ -127,16 +127,16 @@ async def test_the_record_is_still_known_when_the_members_were_stopped_to_skip_i
         await ui.pass_time(3)
         await ui.until(lambda: "stopped at orders-1 @ 7: press R to skip it" in ui.text)
         chosen = ui.app.pages.view.current_selection()
-        assert (chosen.partitions, chosen.thing) == ({"orders": (1,)}, GroupHere("billing"))
+        assert (chosen.partitions, chosen.thing) == ({"orders": (1,)}, SelectedGroup("billing"))
         assert chosen.thing.text.startswith("billing, at ")
         await ui.pass_time(3)
         await ui.until(lambda: "stopped at" not in ui.text)
-        assert ui.app.pages.view.current_selection().thing == GroupHere("billing")
+        assert ui.app.pages.view.current_selection().thing == SelectedGroup("billing")
 
 
 @pytest.mark.thorough
 async def test_trouble_of_a_broker_leads_to_what_happened(told: list[GroupFacts | AdapterError]) -> None:
-    trouble = BrokerTrouble(3, "connection refused", NOW - 9, ("orders", 1))
+    trouble = BrokerIssue(3, "connection refused", NOW - 9, ("orders", 1))
     told[:] = [group(part(1, end=5, committed=5), troubles=(trouble,))]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
@@ -163,7 +163,7 @@ async def test_nobody_tells(told: list[GroupFacts | AdapterError]) -> None:
 
 
 async def test_a_hot_key_is_told_unless_it_is_masked(told: list[GroupFacts | AdapterError]) -> None:
-    hot = part(1, ends=written(90), moves=commits(1, 9), busy_key=BusyKey(b"customer-1", 0.8))
+    hot = part(1, ends=written(90), moves=commits(1, 9), busy_key=HotKey(b"customer-1", 0.8))
     told[:] = [group(hot, part(0, ends=written(2), moves=commits(1, 2.13), owner=member("b")))]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)

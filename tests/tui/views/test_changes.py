@@ -12,10 +12,10 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.changes.admin import Defaults, Identity
-from ktui.adapters.changes.operator import Operator, Paths
+from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigSource
@@ -53,9 +53,9 @@ def cluster(admin: FakeAdmin, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
         return TopicDetails(configs=configs)
 
     monkeypatch.setattr(topic_details, "fetch_topic_details", fetch)
-    paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+    paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     return SimpleNamespace(
-        operator=Operator(admin, ConnectionConfig(), paths=paths, patience=Patience(0.1, 0.01)),
+        operator=ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01)),
         pool=SilentPool(),
     )
 
@@ -87,7 +87,7 @@ async def test_the_form_names_the_brokers_defaults(cluster: Any, admin: FakeAdmi
 async def test_three_brokers_hold_three_copies_although_the_default_is_one(
     cluster: Any, admin: FakeAdmin
 ) -> None:
-    admin.broker_defaults = Defaults(partitions=1, replication_factor=1, min_isr=1)
+    admin.broker_defaults = TopicDefaults(partitions=1, replication_factor=1, min_isr=1)
     async with topics(cluster) as ui:
         await opened(ui, "n")
         assert "safer than the broker default of 1" in ui.text
@@ -99,7 +99,7 @@ async def test_three_brokers_hold_three_copies_although_the_default_is_one(
 
 @pytest.mark.thorough
 async def test_the_form_says_why_it_offers_fewer_copies(cluster: Any, admin: FakeAdmin) -> None:
-    admin.broker_defaults = Defaults(partitions=1, replication_factor=1, min_isr=1)
+    admin.broker_defaults = TopicDefaults(partitions=1, replication_factor=1, min_isr=1)
     *up, away = SNAPSHOT.brokers
     snapshot = replace(SNAPSHOT, brokers=(*up, replace(away, state=BrokerState.MISSING)))
     async with console(snapshot, cluster=cluster) as ui:
@@ -130,7 +130,7 @@ async def test_a_topic_is_tried_created_and_shown(cluster: Any, admin: FakeAdmin
 async def test_who_goes_on_while_a_new_topic_is_not_there_yet_is_not_taken_to_it(
     cluster: Any, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(topic_changes, "PATIENCE_S", 60.0)
+    monkeypatch.setattr(topic_changes, "PREFETCH_TIMEOUT_S", 60.0)
     async with topics(cluster) as ui:
         await opened(ui, "n")
         await ui.type("fresh")
@@ -293,7 +293,7 @@ def held_back(admin: FakeAdmin) -> asyncio.Event:
     may_answer = asyncio.Event()
     real = admin.identity
 
-    async def identity() -> Identity:
+    async def identity() -> ClusterInfo:
         await may_answer.wait()
         return await real()
 
@@ -334,7 +334,7 @@ async def test_a_name_that_was_typed_early_needs_another_enter_once_it_is_shown_
 @pytest.mark.thorough
 async def test_a_deletion_is_told_also_when_its_dialog_was_closed(cluster: Any, admin: FakeAdmin) -> None:
     admin.takes_effect = False
-    cluster.operator._wait_policy = Patience(1.0, 0.01)
+    cluster.operator._wait_policy = WaitPolicy(1.0, 0.01)
     async with topics(cluster) as ui:
         await opened(ui, "G", "ctrl+d")
         await ui.until(lambda: "definition will be saved" in ui.text)

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.tui.views.tail.export import export
+from ktui.tui.views.tail.export import export_records
 from tests.tui.builders import small
 from tests.tui.harness import console
 from tests.tui.made_up_rates import busy, rates
@@ -157,7 +157,7 @@ async def test_who_looks_from_a_browser_writes_no_files_on_the_server(
         await ui.move(busy(), 0)
         await ui.press("c", "ctrl+e")
         assert "export" not in ui.app.dispatch.offered()
-    assert "Export is not available" in await export((), "orders", Decoder(), 0.0)
+    assert "Export is not available" in await export_records((), "orders", Decoder(), 0.0)
     assert written(tmp_path) == []
 
 

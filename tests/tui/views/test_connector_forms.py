@@ -5,16 +5,18 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.tui.views.connectors.forms import MORE, short_names, values_of
+from ktui.tui.views.connectors.forms import EXTRA_CONFIGS_FIELD, changed_configs, classes_by_short_name
 
 
 def test_settings_as_manuals_give_them() -> None:
     pasted = '{"name": "a", "config": {\n"name": "a", "es.version": 7.10,\n"topics": "orders"}}'
-    values = {name: value.reveal() for name, value in values_of({MORE: pasted}).items()}
+    values = {name: value.reveal() for name, value in changed_configs({EXTRA_CONFIGS_FIELD: pasted}).items()}
     assert values == {"es.version": "7.10", "topics": "orders"}
     with pytest.raises(ConfigError, match="The input is not valid JSON: line 1, column 9"):
-        values_of({MORE: '{"a": 1,}'})
+        changed_configs({EXTRA_CONFIGS_FIELD: '{"a": 1,}'})
 
 
 def test_a_class_is_found_without_its_package() -> None:
-    assert short_names(("org.file.FileSink", "a.Jdbc", "b.Jdbc")) == {"FileSink": "org.file.FileSink"}
+    assert classes_by_short_name(("org.file.FileSink", "a.Jdbc", "b.Jdbc")) == {
+        "FileSink": "org.file.FileSink"
+    }

@@ -9,14 +9,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.connectors import problems, watch
-from ktui.adapters.connectors.clusters import workers_of
-from ktui.tui.actions.page_stack import Place, ScreenName
-from ktui.tui.application.sentences import KEPT_S
+from ktui.adapters.connectors.clusters import create_workers
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.application.sentences import PERSISTENT_TIMEOUT_S
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.adapters.records.decoding.stub_registry import StubRegistry
@@ -39,14 +39,16 @@ def stub() -> Iterator[StubWorker]:
 @pytest.fixture
 async def ui(stub: StubWorker, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> AsyncIterator[Console]:
     target = ConnectionConfig(connect=(parse_web_address(stub.url, ""),), timeout_s=30)
-    paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = Operator(FakeAdmin(), target, paths=paths, patience=Patience(0.5, 0.01))
+    paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+    operator = ChangeExecutor(FakeAdmin(), target, paths=paths, patience=WaitPolicy(0.5, 0.01))
     cluster = SimpleNamespace(target=target, operator=operator)
-    monkeypatch.setattr(watch, "PERIOD_S", 0.05)
+    monkeypatch.setattr(watch, "POLL_INTERVAL_S", 0.05)
     monkeypatch.setattr(watch, "_IDLE_FACTOR", 1)
     async with console(small(), size=(100, 30), cluster=cluster) as shown:
         watching = asyncio.create_task(
-            watch.ConnectorWatches(workers_of(target), lambda view: shown.feed.give(connectors=view)).run()
+            watch.ConnectorPollerGroup(
+                create_workers(target), lambda view: shown.feed.give(connectors=view)
+            ).run()
         )
         yield shown
         watching.cancel()
@@ -140,7 +142,7 @@ async def test_keys_do_not_wait_for_a_worker_that_is_silent(stub: StubWorker, ui
     stub.goes_on.clear()
     await ui.press("A")
     await ui.until(lambda: "Restarting the failed instances of bad…" in ui.text)
-    assert [each.timeout for each in ui.app._notifications] == [KEPT_S]
+    assert [each.timeout for each in ui.app._notifications] == [PERSISTENT_TIMEOUT_S]
     await ui.press("2")
     assert ui.lines[2].startswith("Brokers")
     stub.goes_on.set()
@@ -219,9 +221,9 @@ async def test_the_tabs_of_one_connector(stub: StubWorker, ui: Console) -> None:
 async def test_it_leads_to_its_group_and_a_group_and_a_topic_lead_back(ui: Console) -> None:
     await go(ui, "connector bad", CAUSE)
     await ui.press("C")
-    assert ui.app.page_stack.here == Place(ScreenName.GROUP, "connect-bad")
+    assert ui.app.page_stack.here == Location(ScreenName.GROUP, "connect-bad")
     await ui.press("C")
-    assert ui.app.page_stack.here == Place(ScreenName.CONNECTOR, "bad")
+    assert ui.app.page_stack.here == Location(ScreenName.CONNECTOR, "bad")
     await go(ui, "topic orders", "[partitions]")
     await ui.press("C")
     await ui.until(lambda: "Connectors using orders  2 of 2" in ui.text)
@@ -297,4 +299,4 @@ async def test_v_leads_to_the_schemas_where_a_registry_was_named() -> None:
             await ui.press("0")
             assert "v schemas" in ui.keys
             await ui.press("v")
-            assert ui.app.page_stack.here == Place(ScreenName.SCHEMAS)
+            assert ui.app.page_stack.here == Location(ScreenName.SCHEMAS)

@@ -10,12 +10,12 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.changes.operator import Operator, Paths
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MaskRule
-from ktui.tui.views.tail.reading import decoder_of
+from ktui.tui.views.tail.reading import create_decoder
 from tests.adapters.changes import little_letters
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_letters import DLQ, LittleLetters, with_letters
@@ -41,7 +41,7 @@ def little() -> LittleLetters:
 
 
 def on(little: LittleLetters, folder: Path, **settings: Any) -> AbstractAsyncContextManager[Console]:
-    operator = Operator(little.admin, ConnectionConfig(), paths=Paths(folder / "audit", folder))
+    operator = ChangeExecutor(little.admin, ConnectionConfig(), paths=ChangePaths(folder / "audit", folder))
     snapshot = replace(small(), topics=TopicMap.of([topic("orders"), topic(DLQ)]))
     return console(snapshot, cluster=SimpleNamespace(operator=operator, pool=SilentPool()), **settings)
 
@@ -78,7 +78,7 @@ async def test_the_masks_of_both_topics_hold(little: LittleLetters, tmp_path: Pa
         assert ui.text.count("***") == 2
         assert "4111" not in ui.text
         letter = record(topic=DLQ, value=ORDER, headers=spring_headers("orders", 1, 0, "X", "no"))
-        in_the_tail = decoder_of(ui.app.state.settings, lambda: None).read_part(letter, RecordPart.VALUE)
+        in_the_tail = create_decoder(ui.app.state.settings, lambda: None).read_part(letter, RecordPart.VALUE)
         assert in_the_tail.text == '{"card":"***","order":7}'
 
 

@@ -14,12 +14,12 @@ import pytest
 
 from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.changes.change import SubjectKind
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.tui.dialogs import change_dialog
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.acls import view as access
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_groups import READ, LittleGroups, with_groups
@@ -34,8 +34,8 @@ class Stage:
     def __init__(self, folder: Path) -> None:
         admin = FakeAdmin()
         self.groups: LittleGroups = with_groups(admin)
-        paths = Paths(folder / "audit.jsonl", folder / "deleted")
-        operator = Operator(admin, ConnectionConfig(), paths=paths, patience=Patience(0.1, 0.01))
+        paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
+        operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
         self.cluster = SimpleNamespace(operator=operator, pool=SilentPool())
 
 
@@ -86,7 +86,7 @@ async def test_offsets_are_set_after_each_was_shown(stage: Stage) -> None:
 async def test_the_plan_waits_until_the_members_are_gone(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(change_dialog, "AGAIN_S", 0.05)
+    monkeypatch.setattr(change_dialog, "RETRY_INTERVAL_S", 0.05)
     stage.groups.members["billing"] = [MEMBER]
     async with on_billing(stage) as ui:
         await opened(ui, "R")
@@ -185,7 +185,7 @@ async def test_a_page_in_a_browser_does_not_read_the_files_of_the_server(
 @pytest.mark.thorough
 async def test_offsets_are_set_to_a_time_of_the_zone_that_is_shown(stage: Stage) -> None:
     async with on_billing(stage) as ui:
-        ui.app.state.times = Times(zone=timezone(timedelta(hours=-5)))
+        ui.app.state.times = TimeFormatter(zone=timezone(timedelta(hours=-5)))
         await opened(ui, "R")
         await ui.press("right", "right", "tab")
         await ui.type("2025-01-31 09:00")

@@ -5,15 +5,15 @@ from datetime import UTC
 
 import pytest
 
-from ktui.adapters.groups.model import GroupDetail, GroupPart, LagStatus
-from ktui.tui.text.times import Times
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
+from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.groups import group_rows
-from ktui.tui.views.groups.details import GroupLook, group_lines
+from ktui.tui.views.groups.details import GroupDetailOptions, group_lines
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Run, plain
+from ktui.widgets.text.cells import TextRun, plain
 from tests.tui.made_up_groups import ARCHIVER, BILLING, detail, part
 
-LOOK = GroupLook(Times(is_utc=True, zone=UTC))
+LOOK = GroupDetailOptions(TimeFormatter(is_utc=True, zone=UTC))
 
 
 def lines(group: GroupDetail, width: int = 80, height: int = 30) -> list[str]:
@@ -55,16 +55,16 @@ def test_no_more_lines_than_there_is_room_for() -> None:
 
 
 def test_rows_of_partitions_are_made_when_they_come_into_sight(monkeypatch: pytest.MonkeyPatch) -> None:
-    made: list[GroupPart] = []
+    made: list[GroupPartition] = []
     make = group_rows._partition_row
 
-    def counted(one: GroupPart, status: Run) -> Row:
+    def counted(one: GroupPartition, status: TextRun) -> Row:
         made.append(one)
         return make(one, status)
 
     monkeypatch.setattr(group_rows, "_partition_row", counted)
     parts = [replace(part(index, 5, 9), topic=topic) for topic in ("orders", "other") for index in range(900)]
-    rows = group_rows.PartitionRows(parts, lambda topic: topic == "orders")
+    rows = group_rows.GroupPartitionRows(parts, lambda topic: topic == "orders")
     assert (rows.count, rows.index_of(("orders", 7)), rows.index_of(("other", 7))) == (900, 7, None)
     assert rows.row(7).key == ("orders", 7)
     assert made == [parts[7]]
@@ -77,5 +77,5 @@ def test_rows_of_partitions_are_made_when_they_come_into_sight(monkeypatch: pyte
 def test_a_partition_keeps_up_only_in_a_reachable_group_with_members(
     state: dict[str, bool], status: str
 ) -> None:
-    rows = group_rows.PartitionRows([part(0, 9, 9, status=LagStatus.OK)], lambda topic: True, **state)
+    rows = group_rows.GroupPartitionRows([part(0, 9, 9, status=LagStatus.OK)], lambda topic: True, **state)
     assert status in map(plain, rows.row(0).cells)

@@ -11,10 +11,10 @@ import pytest
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.model import PAST_STEP_S, LagStatus
 from ktui.adapters.groups.past.commits import Commits
-from ktui.adapters.groups.past.history import Behind, GroupHistory, LagPoint
-from ktui.adapters.groups.past.model import Generation, GroupPast
+from ktui.adapters.groups.past.history import GroupHistory, LagPeriod, LagPoint
+from ktui.adapters.groups.past.model import Generation, GroupLog
 from ktui.tui.cli.groups.history import history_document
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.group_history import rows
 from ktui.tui.views.group_history import view as shown
 from ktui.widgets.text.cells import plain
@@ -38,8 +38,8 @@ def history(since_ms: int) -> GroupHistory:
         for hours in range(8, -1, -1)
     )
     commits = {PART: Commits(array("q", [NOW_MS - 8 * HOUR_MS]), array("q", [5]))}
-    past = GroupPast("billing", commits, generations, NOW_MS - 9 * HOUR_MS, NOW_MS)
-    behind = Behind(NOW_MS - 3 * HOUR_MS, None, points[-1], was_so_before=False)
+    past = GroupLog("billing", commits, generations, NOW_MS - 9 * HOUR_MS, NOW_MS)
+    behind = LagPeriod(NOW_MS - 3 * HOUR_MS, None, points[-1], was_so_before=False)
     return GroupHistory(past, max(since_ms, NOW_MS - 9 * HOUR_MS), points, (behind,))
 
 
@@ -60,12 +60,12 @@ async def test_since_when_it_is_behind_and_who_left(monkeypatch: pytest.MonkeyPa
         asked.append((group, NOW_MS - since_ms))
         return history(since_ms)
 
-    async def again(_pool: Any, _topics: Any, past: GroupPast, since_ms: int) -> GroupHistory:
+    async def again(_pool: Any, _topics: Any, past: GroupLog, since_ms: int) -> GroupHistory:
         asked.append((f"{past.group} again", NOW_MS - since_ms))
         return history(since_ms)
 
     monkeypatch.setattr(shown, "read_history", read)
-    monkeypatch.setattr(shown, "history_of", again)
+    monkeypatch.setattr(shown, "compute_history", again)
     async with console(small()) as ui:
         await open_history(ui)
         await ui.until(lambda: "Lagging since" in ui.text)
@@ -146,7 +146,7 @@ async def test_what_was_read_stays_while_the_log_cannot_be_read(monkeypatch: pyt
 
     monkeypatch.setattr(shown, "read_history", read)
     async with console(small()) as ui:
-        told += [history(0), GroupHistory(GroupPast("billing", reason="broker 2 is silent"), 0), history(0)]
+        told += [history(0), GroupHistory(GroupLog("billing", reason="broker 2 is silent"), 0), history(0)]
         await open_history(ui)
         await ui.until(lambda: "Lagging since" in ui.text)
         await ui.pass_time(shown.PERIOD_S)
@@ -158,7 +158,7 @@ async def test_what_was_read_stays_while_the_log_cannot_be_read(monkeypatch: pyt
 
 async def test_a_past_that_may_not_be_read_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
     async def read(_pool: Any, _topics: Any, group: str, since_ms: int) -> GroupHistory:
-        return GroupHistory(GroupPast(group, reason="needs Read on topic __consumer_offsets"), since_ms)
+        return GroupHistory(GroupLog(group, reason="needs Read on topic __consumer_offsets"), since_ms)
 
     monkeypatch.setattr(shown, "read_history", read)
     async with console(small()) as ui:
@@ -173,7 +173,7 @@ async def test_a_past_that_may_not_be_read_says_so(monkeypatch: pytest.MonkeyPat
 
 def test_who_may_not_see_all_topics_is_not_told_that_it_kept_up() -> None:
     told = replace(history(0), behind=(), errors=("the lag on payments is unknown: needs Describe",))
-    first, error = (plain(line) for line in rows.facts(told, Times(is_utc=True)))
+    first, error = (plain(line) for line in rows.summary_lines(told, TimeFormatter(is_utc=True)))
     assert first.startswith("Lag history is incomplete, lag ?")
     assert error == "▲ the lag on payments is unknown: needs Describe"
     document = history_document(told)

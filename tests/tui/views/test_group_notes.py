@@ -1,16 +1,16 @@
 from __future__ import annotations
 
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.groups.model import GroupPart, LagStatus
-from ktui.tui.views.groups.notes import kept_s, notes
+from ktui.adapters.groups.model import GroupPartition, LagStatus
+from ktui.tui.views.groups.notes import offset_warnings, retention_seconds
 from ktui.widgets.text.cells import plain
 from tests.tui.made_up_groups import part
 
 DAY_S = 86_400.0
 
 
-def said(*parts: GroupPart, kept: float | None = None) -> list[str]:
-    return [plain(line) for line in notes(parts, lambda topic: kept)]
+def said(*parts: GroupPartition, kept: float | None = None) -> list[str]:
+    return [plain(line) for line in offset_warnings(parts, lambda topic: kept)]
 
 
 def test_nothing_where_all_is_well() -> None:
@@ -47,7 +47,7 @@ def test_what_holds_readers_up() -> None:
 
 
 def test_how_long_records_are_kept() -> None:
-    assert kept_s(TopicSettings(retention_ms=60_000, cleanup_policy="compact,delete")) == 60
-    assert kept_s(TopicSettings(retention_ms=60_000, cleanup_policy="compact")) is None
-    assert kept_s(TopicSettings(retention_ms=-1, cleanup_policy="delete")) is None
-    assert kept_s(TopicSettings()) is None
+    assert retention_seconds(TopicSettings(retention_ms=60_000, cleanup_policy="compact,delete")) == 60
+    assert retention_seconds(TopicSettings(retention_ms=60_000, cleanup_policy="compact")) is None
+    assert retention_seconds(TopicSettings(retention_ms=-1, cleanup_policy="delete")) is None
+    assert retention_seconds(TopicSettings()) is None

@@ -4,16 +4,16 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.model import INTERNAL_TOPIC, Fault
-from ktui.adapters.groups.view import EMPTY_GROUPS, NOTHING, GroupsView, Wanted
-from ktui.tui.kinds.groups import GroupHere
+from ktui.adapters.cluster.model import INTERNAL_TOPIC, ReadFailure
+from ktui.adapters.groups.view import EMPTY_GROUPS, NO_INTEREST, GroupInterest, GroupsSnapshot
+from ktui.tui.kinds.groups import SelectedGroup
 from ktui.tui.lists.kept_order import RESORT_S
 from tests.tui.builders import NOW, small
 from tests.tui.harness import Console, console
 from tests.tui.made_up_groups import BILLING, READER, detail, listed, part, readers, view
 
 
-async def give(ui: Console, groups: GroupsView) -> None:
+async def give(ui: Console, groups: GroupsSnapshot) -> None:
     ui.feed.give(groups=groups)
     await ui.settle()
 
@@ -51,9 +51,9 @@ async def test_only_rows_in_sight_are_wanted_and_none_elsewhere() -> None:
     many = tuple(listed(f"g{number:05d}") for number in range(10_000))
     async with console(small()) as ui:
         await ui.press("2")
-        assert ui.feed.wanted_groups is NOTHING
+        assert ui.feed.wanted_groups is NO_INTEREST
         await ui.press("6")
-        assert ui.feed.wanted_groups == Wanted(has_list=True)
+        assert ui.feed.wanted_groups == GroupInterest(has_list=True)
         await give(ui, view(*many))
         # At once, not with the next look at the clock: rows without their lag say little.
         await ui.until(lambda: "g00000" in ui.feed.wanted_groups.groups)
@@ -64,7 +64,7 @@ async def test_only_rows_in_sight_are_wanted_and_none_elsewhere() -> None:
         assert "g09999" in ui.feed.wanted_groups.groups
         assert not ui.feed.wanted_groups.groups & seen
         await ui.press("3")
-        assert ui.feed.wanted_groups is NOTHING
+        assert ui.feed.wanted_groups is NO_INTEREST
 
 
 async def test_the_cursor_seeks_the_worst_group_until_a_key_is_pressed() -> None:
@@ -72,13 +72,13 @@ async def test_the_cursor_seeks_the_worst_group_until_a_key_is_pressed() -> None
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, replace(groups, revision=2, details={"billing": BILLING}))
-        assert ui.app.pages.view.current_selection().thing == GroupHere("billing")
+        assert ui.app.pages.view.current_selection().thing == SelectedGroup("billing")
         await give(ui, replace(groups, revision=3))
-        assert ui.app.pages.view.current_selection().thing == GroupHere("archiver")
+        assert ui.app.pages.view.current_selection().thing == SelectedGroup("archiver")
         later = {**groups.details, "billing": detail("billing", part(0, 900, 1_000, behind_s=99_999.0))}
         await give(ui, replace(groups, revision=4, details=later))
         await ui.pass_time(RESORT_S)
-        assert ui.app.pages.view.current_selection().thing == GroupHere("billing"), (
+        assert ui.app.pages.view.current_selection().thing == SelectedGroup("billing"), (
             "another one is the worst by now"
         )
     async with console(small()) as ui:
@@ -87,7 +87,7 @@ async def test_the_cursor_seeks_the_worst_group_until_a_key_is_pressed() -> None
         await ui.press("g")
         await give(ui, replace(groups, revision=3))
         assert "archiver" in ui.lines[4]
-        assert ui.app.pages.view.current_selection().thing == GroupHere("billing")
+        assert ui.app.pages.view.current_selection().thing == SelectedGroup("billing")
 
 
 @pytest.mark.thorough
@@ -124,7 +124,7 @@ async def test_a_filter_and_an_order() -> None:
 
 
 async def test_what_a_silent_coordinator_kept_is_marked() -> None:
-    fault = Fault("list of groups", "broker 2", "did not answer in 5 s", NOW)
+    fault = ReadFailure("list of groups", "broker 2", "did not answer in 5 s", NOW)
     groups = view(listed("a"), listed("b", coordinator=2), stale_coordinators=frozenset({2}), faults=(fault,))
     async with console(small()) as ui:
         await ui.press("6")
@@ -167,7 +167,7 @@ async def test_one_group_by_partition_and_by_member() -> None:
             "catching",
             "up",
         ]
-        assert ui.feed.wanted_groups == Wanted(True, frozenset({"billing"}))
+        assert ui.feed.wanted_groups == GroupInterest(True, frozenset({"billing"}))
         await ui.press("tab")
         assert ui.line_with("billing-1").split()[:6] == [
             "billing-1", "10.0.0.7", "4", "orders", "0-2", "pa…",
@@ -219,7 +219,7 @@ async def test_the_paused_screen_asks_for_nothing_and_stays() -> None:
         await ui.press("6")
         await give(ui, view())
         await ui.press("p")
-        assert ui.feed.wanted_groups is NOTHING
+        assert ui.feed.wanted_groups is NO_INTEREST
         await give(ui, view(listed("other")))
         assert "billing" in ui.text
         await ui.press("p")
@@ -249,7 +249,7 @@ async def test_below_a_short_list_stand_the_partitions_of_the_selected_group() -
 
 
 async def test_an_empty_list_points_to_an_offsets_topic_that_cannot_be_created() -> None:
-    fault = Fault(INTERNAL_TOPIC, "__consumer_offsets", "offsets.topic.replication.factor is 4", NOW)
+    fault = ReadFailure(INTERNAL_TOPIC, "__consumer_offsets", "offsets.topic.replication.factor is 4", NOW)
     async with console(replace(small(), faults=(fault,))) as ui:
         await ui.press("6")
         await give(ui, replace(EMPTY_GROUPS, is_listed=True))

@@ -94,7 +94,7 @@ async def test_while_nothing_moves_no_row_is_made_anew(monkeypatch: pytest.Monke
     made = list[str]()
     topic_row = rows.topic_row
 
-    def noted(topic: Topic, look: rows.TopicLook) -> Row:
+    def noted(topic: Topic, look: rows.TopicRowContext) -> Row:
         made.append(topic.name)
         return topic_row(topic, look)
 

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from ktui.tui.actions.commands import COMMANDS
-from ktui.tui.views.keys import bar
+from ktui.tui.views.keys import key_bar_entries
 from tests.tui.builders import small
 from tests.tui.harness import console
 
@@ -26,7 +26,7 @@ def shown(
     keymap: dict[str, str] | None = None,
     first: dict[str, str] | None = None,
 ) -> str:
-    entries = bar(offered, keymap or {}, width, has_way_back=way_back, first=first or {})
+    entries = key_bar_entries(offered, keymap or {}, width, has_way_back=way_back, first=first or {})
     return "  ".join(" ".join(entry) for entry in entries)
 
 

@@ -8,7 +8,7 @@ import pytest
 from textual import events
 from textual.keys import _character_to_key
 
-from ktui.adapters.changes.admin import Defaults
+from ktui.adapters.changes.admin import TopicDefaults
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.views.topics import changes
 from tests.tui.builders import small
@@ -80,9 +80,9 @@ async def test_a_form_is_filled_field_by_field() -> None:
 async def test_letters_wait_for_the_form_that_is_about_to_open(monkeypatch: pytest.MonkeyPatch) -> None:
     may_open = asyncio.Event()
 
-    async def slowly(state: ConsoleState) -> Defaults:
+    async def slowly(state: ConsoleState) -> TopicDefaults:
         await may_open.wait()
-        return Defaults()
+        return TopicDefaults()
 
     monkeypatch.setattr(changes, "_fetch_defaults", slowly)
     async with console(small()) as ui:

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from ktui.adapters.changes.lock import Lock
+from ktui.adapters.changes.lock import WriteLock
 from tests.tui.builders import small
 from tests.tui.harness import console
 
 
 async def test_locked_offers_no_changes_until_the_name_is_typed() -> None:
     now = [0.0]
-    lock = Lock(is_locked=True, monotonic=lambda: now[0])
+    lock = WriteLock(is_locked=True, monotonic=lambda: now[0])
     async with console(small(), environment="production", lock=lock) as ui:
         assert "locked" in ui.header
         await ui.press("3")
@@ -33,7 +33,7 @@ async def test_locked_offers_no_changes_until_the_name_is_typed() -> None:
 
 
 async def test_locked_at_once_by_the_same_key() -> None:
-    lock = Lock(is_locked=False)
+    lock = WriteLock(is_locked=False)
     async with console(small(), lock=lock) as ui:
         await ui.press("3", "L")
         await ui.until(lambda: "locked" in ui.header)
@@ -45,7 +45,7 @@ async def test_locked_at_once_by_the_same_key() -> None:
 
 
 async def test_the_key_is_named_as_the_user_has_it() -> None:
-    lock = Lock(is_locked=True)
+    lock = WriteLock(is_locked=True)
     async with console(small(), lock=lock, keymap={"lock": "K"}) as ui:
         await ui.press("3", "n")
         await ui.until(lambda: "Changes are locked. Press K to unlock them." in ui.text)
@@ -54,7 +54,7 @@ async def test_the_key_is_named_as_the_user_has_it() -> None:
 
 
 async def test_read_only_is_never_unlocked() -> None:
-    lock = Lock(is_locked=True)
+    lock = WriteLock(is_locked=True)
     async with console(small(), is_read_only=True, lock=lock) as ui:
         await ui.press("L")
         assert len(ui.app.screen_stack) == 1

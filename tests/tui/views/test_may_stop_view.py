@@ -11,20 +11,20 @@ from types import SimpleNamespace
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import HIDDEN, NO_ZOOKEEPER, ClusterSnapshot, Fault, Quorum
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_ZOOKEEPER, ClusterSnapshot, Quorum, ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.problems.book import ProblemsView
-from ktui.adapters.problems.model import About, Kind, Problem, Severity
-from ktui.adapters.stopping.ask import TOO_OLD_S
-from ktui.adapters.stopping.judge import judge
-from ktui.adapters.stopping.model import Judgement, Reason, ReasonKind, Role, Verdict
-from ktui.adapters.stopping.round import SETTLED_S
+from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.stopping.ask import MAX_CHECK_AGE_S
+from ktui.adapters.stopping.judge import assess_stop
+from ktui.adapters.stopping.model import NodeRole, ReasonKind, StopAssessment, StopVerdict, UnsafeReason
+from ktui.adapters.stopping.round import SETTLE_TIME_S
 from ktui.tui.actions.selected import Selection
-from ktui.tui.kinds.brokers import BrokerHere
+from ktui.tui.kinds.brokers import SelectedBroker
 from ktui.tui.views.may_stop import looks
-from ktui.tui.views.may_stop.details import partitions_hit
-from ktui.tui.views.may_stop.rows import in_short
+from ktui.tui.views.may_stop.details import affected_partition_lines
+from ktui.tui.views.may_stop.rows import summarize_stop_impact
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, broker, kraft, partition, small, topic, without_broker_2, zookeeper
 from tests.tui.harness import SMALL, Console, console
@@ -44,12 +44,12 @@ class Brokers:
         nodes: Collection[int] | None,
         **_: object,
     ) -> SimpleNamespace:
-        async def look() -> Judgement:
+        async def look() -> StopAssessment:
             while self.is_held:  # noqa: ASYNC110 - the test runs on another loop
                 await asyncio.sleep(0.01)
             if self.error is not None:
                 raise self.error
-            return judge(snapshot(), nodes)
+            return assess_stop(snapshot(), nodes)
 
         return SimpleNamespace(look=look)
 
@@ -62,7 +62,7 @@ async def quorum_of(_: object, snapshot: ClusterSnapshot) -> Quorum | None:
 def brokers(monkeypatch: pytest.MonkeyPatch) -> Brokers:
     brokers = Brokers()
     monkeypatch.setattr(looks, "StopCheck", brokers.check)
-    monkeypatch.setattr(looks, "quorum_now", quorum_of)
+    monkeypatch.setattr(looks, "fetch_current_quorum", quorum_of)
     return brokers
 
 
@@ -111,7 +111,7 @@ async def test_nobody_gets_a_yes_while_the_round_waits(brokers: Brokers) -> None
         await look(ui, back(away, NOW + 3))
         await ui.until(lambda: "appears to be in sync" in ui.text and "─ Broker 1: wait" in ui.text)
         assert "yes" not in ui.text
-        await look(ui, later_s=SETTLED_S)
+        await look(ui, later_s=SETTLE_TIME_S)
         await ui.until(lambda: "─ Broker 1: yes" in ui.text)
 
 
@@ -134,7 +134,9 @@ async def test_what_happens_at_every_restart_is_no_refusal(brokers: Brokers) -> 
         view = ui.app.pages.view
         assert view.selection_for_command("move").topics == ("audit",)
         assert (
-            view.selection_for_command("delete") == view.current_selection() == Selection(thing=BrokerHere(1))
+            view.selection_for_command("delete")
+            == view.current_selection()
+            == Selection(thing=SelectedBroker(1))
         )
         assert f"{well.shares[1].leaders} leaders would move" in ui.text
 
@@ -151,7 +153,7 @@ async def test_a_yes_waits_until_every_broker_was_asked(brokers: Brokers) -> Non
 
 
 async def test_no_broker_is_next_while_zookeeper_is_down(brokers: Brokers) -> None:
-    down = Fault(*NO_ZOOKEEPER, "connection refused", NOW - 600, blocks=True)
+    down = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW - 600, blocks=True)
     async with opened(zookeeper([topic("orders")], faults=(down,))) as ui:
         await ui.until(lambda: "Wait: " in ui.text and "─ Broker 1: no" in ui.text)
         assert "ZooKeeper is unreachable" in ui.line_with("✕ 1 ")
@@ -159,7 +161,7 @@ async def test_no_broker_is_next_while_zookeeper_is_down(brokers: Brokers) -> No
 
 
 async def test_unverified_preconditions_are_listed(brokers: Brokers) -> None:
-    hidden = Fault(*HIDDEN, "needs Describe on Topic of 1 more topic", NOW)
+    hidden = ReadFailure(*HIDDEN_TOPICS, "needs Describe on Topic of 1 more topic", NOW)
     async with opened(replace(small(), faults=(hidden,))) as ui:
         await ui.until(lambda: "─ Broker 1: unknown" in ui.text)
         assert "not verified: topic visibility, partition availability" in ui.text
@@ -170,7 +172,7 @@ async def test_a_yes_expires_when_the_next_check_does_not_finish(brokers: Broker
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
         brokers.is_held = True
-        await ui.pass_time(TOO_OLD_S + 1)
+        await ui.pass_time(MAX_CHECK_AGE_S + 1)
         await ui.until(lambda: "─ Broker 1: checking" in ui.text and "Next:" not in ui.text)
         brokers.is_held = False
 
@@ -184,7 +186,7 @@ async def test_a_round_from_one_broker_to_the_next(brokers: Brokers) -> None:
         await look(ui, back(away, NOW + ui.feed.clocks.passed))
         await ui.until(lambda: "Broker 2 came back" in ui.text)
         assert "0 of 6 done" in ui.text
-        await look(ui, later_s=SETTLED_S)
+        await look(ui, later_s=SETTLE_TIME_S)
         await ui.until(lambda: "1 of 6 done" in ui.text)
         assert "done" in ui.line_with("● 2 ")
         assert "Next: broker 1." in ui.text
@@ -251,7 +253,7 @@ async def test_leaders_come_back_wherever_the_cursor_is(brokers: Brokers) -> Non
         rows = [partition(0, (2, 1, 3), leader=1)]
         await look(ui, replace(small(), topics=TopicMap.of([topic("orders", rows)]), revision=9))
         await ui.until(lambda: "Broker 2 came back" in ui.text)
-        await look(ui, later_s=SETTLED_S)
+        await look(ui, later_s=SETTLE_TIME_S)
         await ui.until(lambda: "leadership of 1 partition" in ui.text)
         await ui.press("g")
         assert "E elect leaders" in ui.keys
@@ -268,7 +270,7 @@ async def test_it_rings_when_the_next_may_go(brokers: Brokers, monkeypatch: pyte
         await look(ui, back(small(), NOW))
         await ui.until(lambda: "Broker 2 came back" in ui.text)
         assert not rung
-        await look(ui, later_s=SETTLED_S)
+        await look(ui, later_s=SETTLE_TIME_S)
         await ui.until(lambda: bool(rung))
 
 
@@ -315,8 +317,10 @@ async def test_a_broker_that_is_left_out_does_not_stop_the_round(brokers: Broker
 
 
 def test_only_the_first_of_many_partitions_are_listed_and_none_that_the_picture_lacks() -> None:
-    reason = Reason(ReasonKind.OFFLINE, 5_000, (("orders", tuple(range(5_000))),))
-    told = partitions_hit(Verdict(1, Role.BROKER, (reason,)), kraft([topic("orders", 3)]), 80, 20)
+    reason = UnsafeReason(ReasonKind.OFFLINE, 5_000, (("orders", tuple(range(5_000))),))
+    told = affected_partition_lines(
+        StopVerdict(1, NodeRole.BROKER, (reason,)), kraft([topic("orders", 3)]), 80, 20
+    )
     assert plain(told[-1]).strip() == "and 4,997 more"
 
 
@@ -326,9 +330,9 @@ async def test_a_group_that_stopped_before_the_round_does_not_hold_it_up(
 ) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
-        stuck = Problem(Kind.GROUP_STUCK, About(group="reports"), Severity.RED, since)
+        stuck = Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="reports"), Severity.RED, since)
         assert ui.feed.on_picture is not None
-        ui.feed.on_picture(replace(ui.feed.picture, problems=ProblemsView((stuck,))))
+        ui.feed.on_picture(replace(ui.feed.picture, problems=ProblemsSnapshot((stuck,))))
         await ui.until(lambda: "reports is stuck" in ui.header)
         await look(ui)
         await ui.until(lambda: all(worker.is_finished for worker in ui.app.workers))
@@ -353,8 +357,9 @@ async def test_nodes_are_asked_about_together_after_a_change_too(brokers: Broker
 
 
 def test_the_row_counts_as_many_offline_as_its_column() -> None:
-    behind = Reason(ReasonKind.OFFLINE, 2, (("clicks", (0, 1)),), waits_for=(2,))
-    alone = Reason(ReasonKind.OFFLINE, 1, (("audit", (0,)),))
+    behind = UnsafeReason(ReasonKind.OFFLINE, 2, (("clicks", (0, 1)),), waits_for=(2,))
+    alone = UnsafeReason(ReasonKind.OFFLINE, 1, (("audit", (0,)),))
     assert (
-        in_short(Verdict(1, Role.BROKER, (behind,), (alone,))) == "3 partitions of 2 topics would be offline"
+        summarize_stop_impact(StopVerdict(1, NodeRole.BROKER, (behind,), (alone,)))
+        == "3 partitions of 2 topics would be offline"
     )

@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.model import NONE_TOLD, DirectoryUse, Fault, Sizes
+from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, DiskSizes, LogDirUsage, ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.tui.actions.selected import Selection
-from ktui.tui.kinds.brokers import BrokerHere
-from ktui.tui.text.verdict import NO_TOPIC_SEEN
+from ktui.tui.kinds.brokers import SelectedBroker
+from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
 from ktui.tui.views.partitions import rows
 from tests.tui.builders import GIB, NOW, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.harness import Console, console
@@ -28,8 +28,8 @@ async def test_rows_of_all_partitions() -> None:
 
 async def test_what_fills_a_disk_comes_first_and_is_what_a_move_begins_with() -> None:
     replicas = {1: {"orders": {0: 2 * GIB}}, 2: {"orders": {0: GIB}, "payments": {0: 9 * GIB, 1: 0}}}
-    full = {2: (DirectoryUse("/data", None, 100 * GIB, 4 * GIB),)}
-    async with console(replace(small(), sizes=Sizes(1, {}, full, replicas=replicas))) as ui:
+    full = {2: (LogDirUsage("/data", None, 100 * GIB, 4 * GIB),)}
+    async with console(replace(small(), sizes=DiskSizes(1, {}, full, replicas=replicas))) as ui:
 
         def first() -> list[tuple[str, ...]]:
             return [(*(words := line[3:].split())[:2], words[-2]) for line in ui.lines[4:7]]
@@ -41,10 +41,10 @@ async def test_what_fills_a_disk_comes_first_and_is_what_a_move_begins_with() ->
         await ui.until(lambda: "payments 2 9.0G ━━" in " ".join(ui.text.split()))
         await ui.press("enter")
         assert first() == [("payments", "0", "9.0G"), ("orders", "0", "1.0G"), ("payments", "1", "0")]
-        assert ui.app.pages.view.current_selection() == Selection(thing=BrokerHere(2, "payments"))
+        assert ui.app.pages.view.current_selection() == Selection(thing=SelectedBroker(2, "payments"))
         await ui.press("space")
         chosen = ui.app.pages.view.current_selection()
-        assert (chosen.partitions, chosen.thing) == ({"payments": (0,)}, BrokerHere(2))
+        assert (chosen.partitions, chosen.thing) == ({"payments": (0,)}, SelectedBroker(2))
 
 
 async def test_a_row_that_changed_is_marked_for_a_moment() -> None:
@@ -174,9 +174,11 @@ async def test_nothing_loaded_is_not_nothing_there() -> None:
 
 
 async def test_topics_that_may_not_be_seen_are_not_called_well() -> None:
-    blind = without_broker_2(kraft([], faults=(Fault(*NONE_TOLD, "needs Describe on Topic", NOW),)))
+    blind = without_broker_2(
+        kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
+    )
     async with console(blind) as ui:
         for keys in (("4", "z"), ("3", "z"), ("5", "tab")):
             await ui.press(*keys)
-            await ui.until(lambda: NO_TOPIC_SEEN[:40] in ui.text)
+            await ui.until(lambda: NO_VISIBLE_TOPICS_MESSAGE[:40] in ui.text)
             assert "have problems" not in ui.text

@@ -7,8 +7,8 @@ import pytest
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.groups.model import LagStatus
-from ktui.tui.actions.page_stack import Place
-from ktui.tui.kinds.brokers import BrokerHere
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.kinds.brokers import SelectedBroker
 from ktui.tui.views.problems.view import ProblemsView
 from tests.tui.builders import broker, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.harness import console
@@ -72,7 +72,7 @@ async def test_every_kind_has_a_row_and_enter_goes_to_what_it_is_about() -> None
         for title in ("broker 2 is missing", "no active controller"):
             assert ui.line_with(title).split()[0] == "✕"
         await ui.press("enter")
-        assert ui.app.page_stack.here == Place("broker", 2)
+        assert ui.app.page_stack.here == Location("broker", 2)
         await ui.press("5", "down", "enter")
         assert ui.app.page_stack.here.screen == "quorum"
 
@@ -97,7 +97,7 @@ async def test_enter_opens_the_row_that_is_seen_while_others_are_made(
         await ui.press("5")
         monkeypatch.setattr(ProblemsView, "rebuild_from_start", lambda view: None)
         await ui.press("tab", "enter")
-        assert ui.app.page_stack.here == Place("broker", 2)
+        assert ui.app.page_stack.here == Location("broker", 2)
 
 
 async def test_a_filter_and_the_topic_behind_a_row() -> None:
@@ -140,4 +140,4 @@ async def test_a_problem_is_put_off_for_a_time() -> None:
 async def test_a_change_on_the_problem_of_a_broker_is_about_that_broker() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("5")
-        assert ui.app.pages.view.current_selection().thing == BrokerHere(2)
+        assert ui.app.pages.view.current_selection().thing == SelectedBroker(2)

@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 
 from ktui.adapters.acls.model import Quota
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.views.quotas import view as quotas_view
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -35,8 +35,8 @@ def quotas(monkeypatch: pytest.MonkeyPatch) -> LittleQuotas:
 
 @asynccontextmanager
 async def on_quotas(quotas: LittleQuotas, folder: Path, **settings: Any) -> AsyncIterator[Console]:
-    paths = Paths(folder / "audit.jsonl", folder / "deleted")
-    operator = Operator(quotas.admin, ConnectionConfig(), paths=paths, patience=Patience(0.1, 0.01))
+    paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
+    operator = ChangeExecutor(quotas.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
     cluster = SimpleNamespace(operator=operator, pool=SilentPool())
     async with console(small(), cluster=cluster, **settings) as ui:
         await ui.press("colon")

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.recordings.folders.places import folder_in
-from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
+from ktui.adapters.recordings.folders.places import cluster_directory
+from ktui.adapters.recordings.folders.writer import RecordingDirectory, RecordingRetention
 from tests.adapters.cluster.histories import BEGAN
 from tests.adapters.recordings.shown.recorded_cluster import RecordedCluster, group, groups, incident
 from tests.tui.harness import Console, console
@@ -52,8 +52,8 @@ async def test_a_live_console_opens_what_was_recorded_of_its_cluster(
     (tmp_path / "ktui" / "config.toml").write_text('recordings = "../recorded"\n')
     async with console() as running:
         state = running.app.state
-        folder = folder_in(tmp_path / "recorded", state.settings.name)
-        cluster = incident(folder, store=RecordingFolder(folder, Keeping()))
+        folder = cluster_directory(tmp_path / "recorded", state.settings.name)
+        cluster = incident(folder, store=RecordingDirectory(folder, RecordingRetention()))
         await running.give(replace(cluster.picture.snapshot, cluster_id="another"))
         await command(running, "earlier")
         await shows(running, "made-up", "another", "anyway")

@@ -8,9 +8,9 @@ from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.tui.cli.records import tail_text
 from ktui.tui.exports.record_json import record_document
-from ktui.tui.text.times import Times
-from ktui.tui.views.tail.lines import TailLook
-from ktui.tui.views.tail.record_text import RecordLook, record_lines
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.tail.lines import TailLineFormatter
+from ktui.tui.views.tail.record_text import RecordDisplayOptions, record_lines
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
 from tests.support.records import record
 
@@ -33,10 +33,10 @@ async def test_keys_and_values_everywhere() -> None:
     line = tail_text.record_line(one, None, decoder)
     assert '  Order {"id":7}  ' in line
     assert line.endswith('  Order {"id":8}\n')
-    look = RecordLook(decoder, Times())
+    look = RecordDisplayOptions(decoder, TimeFormatter())
     texts = [look.decode_key(one).text, look.decode_value(one).text, look.decode_value_prefix(one).text]
     assert texts == ['{"id":7}', '{"id":8}', '{"id":8}']
-    row = TailLook(decoder, Times(), 100, 0.0)
+    row = TailLineFormatter(decoder, TimeFormatter(), 100, 0.0)
     assert row.decode_key(one).text == '{"id":7}'
     assert [run.text for run in row.line(one)[-2:]] == ["Order ", '{"id":8}']
     shown = "\n".join("".join(run.text for run in line) for line in record_lines(one, look, ""))

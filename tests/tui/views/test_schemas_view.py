@@ -5,10 +5,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.schemas.book import RETRY_S
+from ktui.adapters.schemas.book import RETRY_INTERVAL_S
 from ktui.tui.views.schemas import view
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.records.decoding.stub_registry import StubRegistry
@@ -101,7 +101,7 @@ async def test_a_registry_that_hangs_holds_up_nothing(monkeypatch: pytest.Monkey
                 lambda: "Schemas could not be read: no response from the registry: timed out." in ui.text
             )
             stub.pause.set()
-            await ui.pass_time(RETRY_S)
+            await ui.pass_time(RETRY_INTERVAL_S)
             await ui.until(lambda: "Schemas  1 of 1" in ui.text and "BACKWARD" in ui.text)
             stub.answers["/subjects"] = 500
             await ui.press("r")
@@ -157,8 +157,8 @@ async def test_a_registry_that_was_asked_by_a_tail_names_the_topic() -> None:
 
 @pytest.fixture
 def cluster(tmp_path: Path) -> SimpleNamespace:
-    paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = Operator(FakeAdmin(), ConnectionConfig(), paths=paths, patience=Patience(0.5, 0.01))
+    paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+    operator = ChangeExecutor(FakeAdmin(), ConnectionConfig(), paths=paths, patience=WaitPolicy(0.5, 0.01))
     return SimpleNamespace(target=ConnectionConfig(), operator=operator)
 
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from ktui.adapters.problems.book import ProblemsView
-from ktui.adapters.problems.model import About, Kind, Problem, Severity
-from ktui.tui.actions.page_stack import Place
+from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import NUMBERED
-from ktui.tui.views.tabs import current_tab, news_of, tabs
+from ktui.tui.views.tabs import build_tabs, current_tab, tab_badges
 from ktui.widgets.bars.tab_bar import arrange
 from ktui.widgets.text.cells import Tone, plain
 from tests.tui.builders import small
@@ -14,12 +14,14 @@ from tests.tui.harness import console
 
 
 def test_only_what_is_not_well_is_told() -> None:
-    assert news_of(ProblemsView()) == {}
-    gone = Problem(Kind.BROKER_MISSING, About(broker=2), Severity.RED)
-    late = Problem(Kind.GROUP_BEHIND, About(group="a"), Severity.AMBER)
-    caused = Problem(Kind.TASK_FAILED, About(connector="c"), Severity.AMBER, explained_by=gone.key)
-    note = Problem(Kind.GROUP_BEHIND, About(group="b"), Severity.NOTE)
-    told = news_of(ProblemsView((gone, caused, late, note)))
+    assert tab_badges(ProblemsSnapshot()) == {}
+    gone = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=2), Severity.RED)
+    late = Problem(ProblemKind.GROUP_BEHIND, ProblemSubject(group="a"), Severity.AMBER)
+    caused = Problem(
+        ProblemKind.TASK_FAILED, ProblemSubject(connector="c"), Severity.AMBER, explained_by=gone.key
+    )
+    note = Problem(ProblemKind.GROUP_BEHIND, ProblemSubject(group="b"), Severity.NOTE)
+    told = tab_badges(ProblemsSnapshot((gone, caused, late, note)))
     assert {screen: (run.text, run.tone) for screen, run in told.items()} == {
         "brokers": ("1", Tone.BAD),
         "problems": ("2", Tone.BAD),
@@ -29,13 +31,13 @@ def test_only_what_is_not_well_is_told() -> None:
 
 
 def test_the_lit_tab_is_that_of_the_thing_that_is_shown() -> None:
-    came = (Place("connectors"), Place("topic", "orders"), Place("why", "billing"))
+    came = (Location("connectors"), Location("topic", "orders"), Location("why", "billing"))
     assert [current_tab(came[:most]) for most in (1, 2, 3)] == ["connectors", "topics", "groups"]
-    assert current_tab((Place("topics"), Place("chart"))) == "topics"
+    assert current_tab((Location("topics"), Location("chart"))) == "topics"
 
 
 def test_a_narrow_tab_abbreviates_its_name_and_all_tabs_fit_into_eighty_columns() -> None:
-    shown = tabs({screen.name for screen in NUMBERED}, {}, {})
+    shown = build_tabs({screen.name for screen in NUMBERED}, {}, {})
     assert all(tab.title.startswith(tab.short) for tab in shown)
     text = "".join(plain(runs) for _, runs in arrange(shown, None, 80))
     assert [tab.short for tab in shown if tab.short not in text] == []

@@ -4,26 +4,26 @@ from __future__ import annotations
 
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import Back
-from ktui.adapters.records.tail_view import Counts, TailSnapshot, TailState
-from ktui.tui.views.tail.lines import counts_line, nothing_yet, state_remark
+from ktui.adapters.records.tail_start import LastRecords
+from ktui.adapters.records.tail_view import TailCounts, TailSnapshot, TailState
+from ktui.tui.views.tail.lines import counts_line, empty_list_message, state_remark
 from ktui.widgets.text.cells import plain
 
 
-def words(counts: Counts) -> str:
+def words(counts: TailCounts) -> str:
     segments = counts_line(TailSnapshot(TailSpec("orders"), counts=counts), width=200, key="b")
     return "  ".join("".join(run.text for run in segment.runs) for segment in segments)
 
 
 def test_what_is_missing_is_counted_where_everything_is() -> None:
-    assert words(Counts(seen=5, matched=5, shown=5)) == "5 records: from now on, then live"
-    told = words(Counts(lost=7, damaged=2, held_back=1))
+    assert words(TailCounts(seen=5, matched=5, shown=5)) == "5 records: from now on, then live"
+    told = words(TailCounts(lost=7, damaged=2, held_back=1))
     assert "7 deleted before being read  2 unreadable batches  1 blocked by an open transaction" in told
 
 
 def test_advice_names_the_keys_of_the_user() -> None:
-    spec = TailSpec("orders", start=Back(20), filter=parse_filter("key=c42", 0))
-    view = TailSnapshot(spec, state=TailState.WAITING, counts=Counts(seen=5, matched=1))
+    spec = TailSpec("orders", start=LastRecords(20), filter=parse_filter("key=c42", 0))
+    view = TailSnapshot(spec, state=TailState.WAITING, counts=TailCounts(seen=5, matched=1))
     assert plain(state_remark(view, is_following=False, newer=0, key="f5")) == "Paused (f5 to follow)"
     assert plain(counts_line(view, width=200, key="f6")[1].runs) == "f6 to search further back"
-    assert "f6 to search further back" in nothing_yet(view, "f6")
+    assert "f6 to search further back" in empty_list_message(view, "f6")

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from textual.widget import Widget
 
-from ktui.adapters.cluster.model import NONE_TOLD, Fault
+from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, ReadFailure
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.tui.application import heartbeat as watchman
@@ -187,7 +187,7 @@ async def test_newer_rates_cost_nothing_while_the_screen_is_paused(repaints: lis
 
 
 async def test_where_no_topic_may_be_seen_traffic_is_not_called_zero() -> None:
-    blind = kraft([], faults=(Fault(*NONE_TOLD, "needs Describe on Topic", NOW),))
+    blind = kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
     async with console(blind, size=WIDE) as ui:
         await ui.move(rates({CLUSTER: (0.0,) * 5}))
         assert "No topics are visible" in ui.text

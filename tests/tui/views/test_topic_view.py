@@ -6,13 +6,13 @@ from typing import Any
 import pytest
 
 from ktui.adapters.client.requests.config_values import ConfigSource
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.polling import topic_details, topic_producers
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.polling.topic_producers import TopicProducers
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.views.topic.tabs import TABS
 from tests.tui.builders import NOW, small, topic, without_broker_2
 from tests.tui.harness import console
@@ -26,7 +26,7 @@ class Cluster:
 
     def __init__(self) -> None:
         self.asked: list[str] = []
-        self.faults: tuple[Fault, ...] = ()
+        self.faults: tuple[ReadFailure, ...] = ()
 
 
 @pytest.fixture
@@ -92,7 +92,7 @@ async def test_the_configuration_with_a_filter(cluster: Cluster) -> None:
 
 
 async def test_what_could_not_be_asked_is_said(cluster: Cluster) -> None:
-    cluster.faults = (Fault("offsets", "orders, broker 2", "did not answer in 4 s", NOW),)
+    cluster.faults = (ReadFailure("offsets", "orders, broker 2", "did not answer in 4 s", NOW),)
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
         await ui.until(lambda: "▲ offsets, orders, broker 2: did not answer in 4 s" in ui.text)
 
@@ -156,7 +156,7 @@ async def test_tab_goes_round_and_only_the_tab_in_sight_is_drawn(
 
 async def test_a_place_names_its_tab(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
-        await ui.app.show_place(Place(ScreenName.TOPIC, "payments", "configuration"))
+        await ui.app.show_place(Location(ScreenName.TOPIC, "payments", "configuration"))
         await ui.settle()
         assert ui.lines[2].startswith("payments")
         assert "[configuration]" in ui.text

@@ -5,7 +5,7 @@ from itertools import takewhile
 
 import pytest
 
-from ktui.adapters.cluster.model import Fault, Sizes
+from ktui.adapters.cluster.model import DiskSizes, ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.tui.lists.kept_order import RESORT_S
 from ktui.widgets.text.cells import SELECTED_MARK
@@ -132,7 +132,7 @@ async def test_an_order_is_kept_for_a_while_but_not_when_topics_come() -> None:
     before = small()
     async with console(before) as ui:
         await ui.press("3", "s", "s", "s")
-        grown = replace(before, sizes=Sizes(2, {**before.sizes.by_topic, "audit.log": 900 * GIB}))
+        grown = replace(before, sizes=DiskSizes(2, {**before.sizes.by_topic, "audit.log": 900 * GIB}))
         await ui.give(grown)
         assert names(ui)[0] == "payments"
         await ui.pass_time(11)
@@ -181,8 +181,8 @@ async def test_copy_gives_the_row() -> None:
 
 
 async def test_sizes_one_may_not_ask_for() -> None:
-    faults = (Fault("log dirs", "broker 1", "needs Describe on Cluster", NOW),)
-    async with console(replace(small(), sizes=Sizes(), faults=faults)) as ui:
+    faults = (ReadFailure("log dirs", "broker 1", "needs Describe on Cluster", NOW),)
+    async with console(replace(small(), sizes=DiskSizes(), faults=faults)) as ui:
         await ui.press("3")
         assert "denied" in ui.line_with("payments")
 

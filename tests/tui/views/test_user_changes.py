@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 
 from ktui.adapters.acls.model import ScramUser
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.views.users import view as users_view
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -24,8 +24,8 @@ class Stage:
     def __init__(self, folder: Path) -> None:
         admin = FakeAdmin()
         self.users: LittleUsers = with_users(admin)
-        paths = Paths(folder / "audit.jsonl", folder / "deleted")
-        operator = Operator(admin, ConnectionConfig(), paths=paths, patience=Patience(0.1, 0.01))
+        paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
+        operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
         self.cluster = SimpleNamespace(operator=operator, pool=SilentPool())
 
     def listed(self) -> tuple[ScramUser, ...]:

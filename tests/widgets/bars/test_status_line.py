@@ -5,7 +5,7 @@ from textual.strip import Strip
 
 from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.segments import StatusSegment, arrange
-from ktui.widgets.text.cells import Run, Tone, line, plain
+from ktui.widgets.text.cells import TextRun, Tone, line, plain
 from ktui.widgets.text.fitting import cell_width
 from tests.widgets.doubles import WidgetApp, shown_lines
 
@@ -14,7 +14,7 @@ SEGMENTS = (
     StatusSegment(line("production"), rank=1),
     StatusSegment(line("3/3 brokers")),
     StatusSegment(line("204 topics"), rank=2),
-    StatusSegment(line(Run("OK", Tone.GOOD))),
+    StatusSegment(line(TextRun("OK", Tone.GOOD))),
     StatusSegment(line("12.4k/s"), rank=3, grow_right=True),
     StatusSegment(line("live"), grow_right=True),
 )
@@ -62,7 +62,7 @@ async def test_it_is_drawn_again_only_when_it_looks_different() -> None:
         status.show((*SEGMENTS[:3], StatusSegment(line("205 topics"), rank=2), *SEGMENTS[4:]))
         await pilot.pause()
         assert status.drawn == 0
-        status.show((*SEGMENTS[:4], StatusSegment(line(Run("OK", Tone.BAD))), *SEGMENTS[5:]))
+        status.show((*SEGMENTS[:4], StatusSegment(line(TextRun("OK", Tone.BAD))), *SEGMENTS[5:]))
         await pilot.pause()
         assert status.drawn == 1
         assert shown_lines(status)[0].endswith("live")

@@ -3,13 +3,13 @@ from __future__ import annotations
 import pytest
 
 from ktui.widgets.bars.tab_bar import Tab, TabBar, arrange
-from ktui.widgets.text.cells import Run, Tone, plain
+from ktui.widgets.text.cells import TextRun, Tone, plain
 from tests.widgets.doubles import WidgetApp
 
 TABS = (
-    Tab("brokers", "2", "Brokers", "Brok", Run("✕1", Tone.BAD)),
+    Tab("brokers", "2", "Brokers", "Brok", TextRun("✕1", Tone.BAD)),
     Tab("topics", "3", "Topics", "Topic"),
-    Tab("groups", "6", "Groups", "Group", Run("4", Tone.WARN)),
+    Tab("groups", "6", "Groups", "Group", TextRun("4", Tone.WARN)),
 )
 
 
@@ -33,7 +33,7 @@ def test_the_widest_form_that_fits(width: int, text: str) -> None:
 
 
 def test_short_titles_leave_room_for_the_counts() -> None:
-    tabs = (Tab("partitions", "4", "Partitions", "Part", Run("2", Tone.WARN)),)
+    tabs = (Tab("partitions", "4", "Partitions", "Part", TextRun("2", Tone.WARN)),)
     assert [plain(runs) for _, runs in arrange(tabs, None, 12)] == [" 4 Part 2 "]
 
 

@@ -7,7 +7,7 @@ from datetime import UTC
 
 from ktui.widgets.charts.area_chart import AreaData, area_chart
 from ktui.widgets.charts.chart_axes import short_number
-from ktui.widgets.charts.marks import Happening
+from ktui.widgets.charts.marks import ChartEvent
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Tone, plain
 from ktui.widgets.text.fitting import cell_width
@@ -43,8 +43,8 @@ def test_what_is_more_than_nothing_can_be_seen_and_nothing_cannot() -> None:
 
 def test_a_line_marks_what_happened_with_its_words_where_they_fit() -> None:
     data = steps(100, 100, 100)
-    early = replace(data, happened=(Happening(END - 50, "broker 2 left", Tone.BAD),))
-    late = replace(data, happened=(Happening(END - 5, "broker 2 left", Tone.BAD),))
+    early = replace(data, happened=(ChartEvent(END - 50, "broker 2 left", Tone.BAD),))
+    late = replace(data, happened=(ChartEvent(END - 5, "broker 2 left", Tone.BAD),))
     assert "┊⣿broker 2 left⣿" in drawn(early)[0]
     assert "⣿broker 2 left⣿┊" in drawn(late)[0]
     assert all("┊" in line for line in drawn(late)[:4])
@@ -70,7 +70,7 @@ def test_too_little_room_draws_nothing() -> None:
 
 
 def test_two_marks_say_their_words_below_each_other_where_one_row_is_too_short() -> None:
-    marks = tuple(Happening(END - ago, f"broker {ago} left", Tone.BAD) for ago in (12, 5))
+    marks = tuple(ChartEvent(END - ago, f"broker {ago} left", Tone.BAD) for ago in (12, 5))
     lines = drawn(replace(steps(100, 100, 100), happened=marks))
     assert "broker 5 left⣿┊" in lines[0]
     assert "broker 12 left⣿┊" in lines[1]

@@ -13,7 +13,7 @@ from textual.strip import Strip
 from ktui.widgets.charts import chart as chart_module
 from ktui.widgets.charts.chart import CELL_WIDTH, MARGIN, Chart
 from ktui.widgets.charts.chart_data import ChartData, ChartSeries
-from ktui.widgets.charts.chart_picture import ChartPicture, chart_picture
+from ktui.widgets.charts.chart_picture import RenderedChart, render_chart
 from ktui.widgets.charts.sparklines import Glyphs
 from tests.support.patience import PATIENCE_S
 from tests.widgets.doubles import WidgetApp, shown_lines
@@ -42,11 +42,11 @@ def drawings(monkeypatch: pytest.MonkeyPatch) -> list[float]:
     """When pictures were drawn."""
     times: list[float] = []
 
-    def drawn(shown: ChartData, width: int, height: int, *, glyphs: Glyphs) -> ChartPicture:
+    def drawn(shown: ChartData, width: int, height: int, *, glyphs: Glyphs) -> RenderedChart:
         times.append(time.monotonic())
-        return chart_picture(shown, width, height, glyphs=glyphs)
+        return render_chart(shown, width, height, glyphs=glyphs)
 
-    monkeypatch.setattr(chart_module, "chart_picture", drawn)
+    monkeypatch.setattr(chart_module, "render_chart", drawn)
     return times
 
 
@@ -59,8 +59,8 @@ async def until(happened: Callable[[], bool]) -> None:
 async def test_the_picture_fills_the_widget() -> None:
     chart = Chart(data())
     async with WidgetApp(chart).run_test(size=SIZE):
-        assert "\n".join(shown_lines(chart)) + "\n" == chart_picture(data(), *SIZE).text()
-        assert chart.export_text() == chart_picture(data(), *SIZE).text()
+        assert "\n".join(shown_lines(chart)) + "\n" == render_chart(data(), *SIZE).text()
+        assert chart.export_text() == render_chart(data(), *SIZE).text()
         assert all(chart.render_line(y).cell_length == 80 for y in range(22))
 
 
@@ -119,7 +119,7 @@ async def test_another_size_is_drawn_at_once(drawings: list[float]) -> None:
     async with WidgetApp(chart).run_test(size=SIZE) as pilot:
         await pilot.resize_terminal(100, 30)
         await pilot.pause()
-        assert "\n".join(shown_lines(chart)) + "\n" == chart_picture(data(), 100, 30).text()
+        assert "\n".join(shown_lines(chart)) + "\n" == render_chart(data(), 100, 30).text()
         await pilot.resize_terminal(20, 5)
         await pilot.pause()
         assert shown_lines(chart)[2] == "The chart needs at …"
@@ -189,4 +189,4 @@ async def test_the_exported_document_holds_the_text_in_its_place(theme: str) -> 
 
 async def test_a_chart_that_is_not_shown_is_exported_in_the_usual_size() -> None:
     chart = Chart(data(), glyphs=Glyphs.ASCII)
-    assert chart.export_text() == chart_picture(data(), 80, 24, glyphs=Glyphs.ASCII).text()
+    assert chart.export_text() == render_chart(data(), 80, 24, glyphs=Glyphs.ASCII).text()

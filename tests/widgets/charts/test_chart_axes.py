@@ -5,7 +5,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from ktui.widgets.charts.chart_axes import short_number, span_words, time_ticks, value_marks
+from ktui.widgets.charts.chart_axes import short_number, time_range_labels, time_ticks, value_axis_ticks
 
 NOON = datetime(2026, 3, 28, 12, tzinfo=UTC).timestamp()
 BERLIN = ZoneInfo("Europe/Berlin")
@@ -46,13 +46,13 @@ def test_short_number(value: float, text: str) -> None:
 def test_value_marks_enclose_zero_and_the_values(
     lowest: float, highest: float, most: int, marks: tuple[float, ...]
 ) -> None:
-    assert value_marks(lowest, highest, most) == pytest.approx(marks)
+    assert value_axis_ticks(lowest, highest, most) == pytest.approx(marks)
 
 
 @pytest.mark.parametrize("most", range(2, 12))
 @pytest.mark.parametrize("highest", [1, 3, 7.3, 99, 1e-6, 123_456_789])
 def test_value_marks_are_few_and_reach_the_highest(most: int, highest: float) -> None:
-    marks = value_marks(0, highest, most)
+    marks = value_axis_ticks(0, highest, most)
     assert 2 <= len(marks) <= most
     assert marks[-1] >= highest * (1 - 1e-9)
     assert marks[-2] < highest
@@ -98,12 +98,12 @@ def test_hours_stay_round_where_the_clock_is_changed() -> None:
 
 
 def test_span_words_from_many_to_few() -> None:
-    assert span_words(NOON, NOON + 300, UTC) == (
+    assert time_range_labels(NOON, NOON + 300, UTC) == (
         "2026-03-28 12:00:00 to 12:05:00 UTC",
         "12:00:00 to 12:05:00 UTC",
         "12:00 to 12:05 UTC",
     )
-    assert span_words(NOON, NOON + 86_400, UTC) == (
+    assert time_range_labels(NOON, NOON + 86_400, UTC) == (
         "2026-03-28 12:00:00 to 2026-03-29 12:00:00 UTC",
         "03-28 12:00 to 03-29 12:00 UTC",
         "03-28 to 03-29 UTC",
@@ -112,6 +112,6 @@ def test_span_words_from_many_to_few() -> None:
 
 def test_local_time_is_the_zone_of_the_process() -> None:
     here = datetime.fromtimestamp(NOON, UTC).astimezone()
-    assert span_words(NOON, NOON, None)[2].endswith(str(here.tzname()))
+    assert time_range_labels(NOON, NOON, None)[2].endswith(str(here.tzname()))
     days = time_ticks(NOON, NOON + 3 * 86_400, 4, zone=None)
     assert [datetime.fromtimestamp(tick.at, UTC).astimezone().hour for tick in days] == [0, 0, 0]

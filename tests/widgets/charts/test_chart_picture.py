@@ -9,8 +9,8 @@ import pytest
 
 from ktui.widgets.charts import plotting
 from ktui.widgets.charts.chart_data import ChartData, ChartSeries
-from ktui.widgets.charts.chart_picture import ChartPicture, chart_picture
-from ktui.widgets.charts.marks import Happening
+from ktui.widgets.charts.chart_picture import RenderedChart, render_chart
+from ktui.widgets.charts.marks import ChartEvent
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Tone
 from tests.widgets.chart_reading import dots, read_axes
@@ -28,13 +28,13 @@ def one(name: str = "payments", values: tuple[float | None, ...] = RISING, **mor
 
 
 def lines(data: ChartData, width: int = 80, height: int = 22) -> list[str]:
-    return chart_picture(data, width, height).text().splitlines()
+    return render_chart(data, width, height).text().splitlines()
 
 
 @pytest.mark.parametrize(("width", "height"), SIZES)
 def test_every_dot_is_at_its_time_and_value(width: int, height: int) -> None:
     triangle = tuple(9_000.0 - abs(second - 100) * 45 for second in range(SECONDS))
-    text = chart_picture(one(values=triangle), width, height).text()
+    text = render_chart(one(values=triangle), width, height).text()
     axes = read_axes(text, START)
     drawn = list(dots(text, axes))
     assert len(drawn) > width
@@ -72,7 +72,7 @@ def test_lowest_and_highest_row() -> None:
 
 def test_a_gap_is_not_joined_and_not_a_zero() -> None:
     values = tuple(None if 100 <= second < 160 else 5_000.0 for second in range(SECONDS))
-    text = chart_picture(one(values=values), 80, 22).text()
+    text = render_chart(one(values=values), 80, 22).text()
     axes = read_axes(text, START)
     seen = [time - AT for time, _ in dots(text, axes)]
     assert not [second for second in seen if 100 + axes.column_s < second < 160 - axes.column_s]
@@ -83,7 +83,7 @@ def test_a_gap_is_not_joined_and_not_a_zero() -> None:
 def test_samples_too_far_apart_are_not_joined() -> None:
     times = (*TIMES[:50], *TIMES[-50:])
     series = ChartSeries("a", times, (5.0,) * 100, joined_s=3)
-    text = chart_picture(ChartData("x", (series,), zone=UTC), 80, 22).text()
+    text = render_chart(ChartData("x", (series,), zone=UTC), 80, 22).text()
     axes = read_axes(text, START)
     assert not [time for time, _ in dots(text, axes) if AT + 60 < time < AT + 240]
 
@@ -98,7 +98,7 @@ def test_times_are_those_of_the_zone_shown() -> None:
 
 def test_several_series_are_told_apart_by_letters_and_inks() -> None:
     series = tuple(ChartSeries(name, TIMES, (level,) * SECONDS) for name, level in (("x", 10.0), ("y", 20.0)))
-    picture = chart_picture(ChartData("Two", series, zone=UTC), 80, 22)
+    picture = render_chart(ChartData("Two", series, zone=UTC), 80, 22)
     assert picture.lines[1] == (("a x 10", 0), ("  ", Tone.MUTED), ("b y 20", 1))
     shown = picture.text().splitlines()
     rows = {letter: row for row, line in enumerate(shown) if row > 1 for letter in "ab" if letter in line}
@@ -120,12 +120,12 @@ def test_each_line_says_its_letter_again_and_again() -> None:
 def test_a_mark_stands_at_its_time_behind_the_curve_with_its_words_above() -> None:
     at = START.replace(minute=3, second=0).timestamp()
     data = one(values=(5.0,) * SECONDS)
-    marked = lines(replace(data, happened=(Happening(at, "broker 2 left", Tone.BAD),)))
+    marked = lines(replace(data, happened=(ChartEvent(at, "broker 2 left", Tone.BAD),)))
     column = marked[-1].index("14:03") + 2
     assert marked[2][column:] == "┊ broker 2 left"
     crossed = [line[column] for line in marked[2:-2]]
     assert sum(sign != "┊" for sign in crossed) == 1
-    earlier = Happening(AT - 60, "broker 2 left", Tone.BAD)
+    earlier = ChartEvent(AT - 60, "broker 2 left", Tone.BAD)
     assert lines(replace(data, happened=(earlier,))) == lines(data)
 
 
@@ -187,7 +187,7 @@ def test_only_zeros_lie_on_the_axis() -> None:
 
 @pytest.mark.parametrize(("width", "height"), [(31, 20), (80, 7), (10, 1), (0, 0), (3, 2)])
 def test_too_small_is_a_sentence_that_fits(width: int, height: int) -> None:
-    picture = chart_picture(one(), width, height)
+    picture = render_chart(one(), width, height)
     assert len(picture.lines) <= height
     assert all(len(line) <= width for line in picture.text().splitlines())
     assert "┤" not in picture.text()
@@ -197,7 +197,7 @@ def test_too_small_is_a_sentence_that_fits(width: int, height: int) -> None:
 @pytest.mark.parametrize("count", [1, 7])
 def test_lines_are_never_wider_or_more_than_asked(width: int, height: int, count: int) -> None:
     series = tuple(ChartSeries("long-name-" * 9, TIMES, RISING) for _ in range(count))
-    picture = chart_picture(ChartData("A title " * 9, series, unit="msg/s", zone=UTC), width, height)
+    picture = render_chart(ChartData("A title " * 9, series, unit="msg/s", zone=UTC), width, height)
     assert len(picture.lines) == height
     assert all(len(line) <= width for line in picture.text().splitlines())
 
@@ -205,7 +205,7 @@ def test_lines_are_never_wider_or_more_than_asked(width: int, height: int, count
 def test_ascii_charts_hold_ascii_only() -> None:
     two = (ChartSeries("x", TIMES, RISING), ChartSeries("y", TIMES, RISING[::-1]))
     for series in (two[:1], two):
-        picture = chart_picture(ChartData("Long " * 30, series, zone=UTC), 80, 22, glyphs=Glyphs.ASCII)
+        picture = render_chart(ChartData("Long " * 30, series, zone=UTC), 80, 22, glyphs=Glyphs.ASCII)
         assert picture.text().isascii()
     assert "a" in picture.text()
 
@@ -220,4 +220,4 @@ def test_a_library_that_cannot_be_loaded_is_a_sentence(monkeypatch: pytest.Monke
 
 
 def test_a_picture_as_text_has_no_blanks_at_the_end() -> None:
-    assert ChartPicture(9, 2, ((("a  ", 0), ("  ", 1)), ())).text() == "a\n\n"
+    assert RenderedChart(9, 2, ((("a  ", 0), ("  ", 1)), ())).text() == "a\n\n"

@@ -5,34 +5,34 @@ from math import inf, nan
 import pytest
 
 from ktui.widgets.charts.sparklines import (
-    Fold,
+    Aggregation,
     Glyphs,
     SparkShape,
     Values,
     peak,
     rate_cell,
     rate_column,
-    spark,
+    render_sparkline,
 )
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import Row, TupleModel
-from ktui.widgets.text.cells import ColumnSpec, Run, Tone
+from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone
 from ktui.widgets.text.fitting import text_width
 from tests.widgets.doubles import WidgetApp, shown_lines
 
-MAX = SparkShape(fold=Fold.MAX)
+MAX = SparkShape(fold=Aggregation.MAX)
 ASCII = SparkShape(Glyphs.ASCII)
 
 
 def test_zero_is_the_lowest_and_nothing_else_is() -> None:
-    assert spark((0.0, 0.0001, 1.0, 500.0, 1000.0), 5) == "▁▂▂▅█"
+    assert render_sparkline((0.0, 0.0001, 1.0, 500.0, 1000.0), 5) == "▁▂▂▅█"
 
 
 def test_a_gap_is_not_a_zero_and_not_yet_is_neither() -> None:
-    assert spark((0.0, None, 0.0, 3.0), 6) == "  ▁·▁█"
-    assert spark((nan, inf, 0.0), 3) == "··▁"
-    assert spark((), 3) == "   "
-    assert spark((None, None), 2) == "··"
+    assert render_sparkline((0.0, None, 0.0, 3.0), 6) == "  ▁·▁█"
+    assert render_sparkline((nan, inf, 0.0), 3) == "··▁"
+    assert render_sparkline((), 3) == "   "
+    assert render_sparkline((None, None), 2) == "··"
 
 
 @pytest.mark.parametrize(
@@ -45,32 +45,32 @@ def test_a_gap_is_not_a_zero_and_not_yet_is_neither() -> None:
     ],
 )
 def test_own_scale_reaches_from_zero_to_the_highest_cell(values: Values, drawn: str) -> None:
-    assert spark(values, len(values)) == drawn
+    assert render_sparkline(values, len(values)) == drawn
 
 
 def test_a_common_scale_makes_rows_comparable() -> None:
     busy, calm = (9000.0, 4500.0), (9.0, 0.0)
     top = max(peak(busy, 2), peak(calm, 2))
-    assert (spark(busy, 2, top=top), spark(calm, 2, top=top)) == ("█▅", "▂▁")
-    assert spark((20.0,), 1, top=10.0) == "█"
+    assert (render_sparkline(busy, 2, top=top), render_sparkline(calm, 2, top=top)) == ("█▅", "▂▁")
+    assert render_sparkline((20.0,), 1, top=10.0) == "█"
 
 
 def test_ascii_has_a_character_for_each_meaning() -> None:
-    assert spark((0.0, None, 1.6, 3.3, 5.0, 6.6, 8.3, 10.0), 9, shape=ASCII) == " _ .-=+*#"
+    assert render_sparkline((0.0, None, 1.6, 3.3, 5.0, 6.6, 8.3, 10.0), 9, shape=ASCII) == " _ .-=+*#"
 
 
 def test_more_samples_than_cells_are_folded_by_mean_or_maximum() -> None:
     values = (0.0, 8.0, 0.0, 0.0, None, 8.0, None, None)
-    assert spark(values, 4) == "▅▁█·"
-    assert spark(values, 4, shape=MAX) == "█▁█·"
-    assert len(spark(tuple(map(float, range(301))), 18)) == 18
+    assert render_sparkline(values, 4) == "▅▁█·"
+    assert render_sparkline(values, 4, shape=MAX) == "█▁█·"
+    assert len(render_sparkline(tuple(map(float, range(301))), 18)) == 18
     assert peak((0.0, 8.0, 0.0, 0.0), 2) == 4.0
 
 
 def test_cells_of_several_samples_stand_still_until_the_newest_is_full() -> None:
     rates = [float(number % 7) for number in range(64)]
     drawn = {
-        newest: spark(
+        newest: render_sparkline(
             tuple(rates[: newest + 1][-40:]), 6, top=6.0, shape=SparkShape(per_cell=5, newest=newest)
         )
         for newest in range(49, 60)
@@ -81,14 +81,14 @@ def test_cells_of_several_samples_stand_still_until_the_newest_is_full() -> None
 
 def test_cells_of_several_samples_keep_their_width_while_there_are_few() -> None:
     shape = SparkShape(per_cell=5, newest=1)
-    assert spark((4.0, 4.0), 4, shape=shape) == "   █"
-    assert spark((0.0, 0.0, 0.0, 5.0), 4, shape=SparkShape(per_cell=2, newest=4)) == " ▁▁█"
-    assert spark(tuple(map(float, range(9))), 3, shape=SparkShape(per_cell=1)) == "▇██"
+    assert render_sparkline((4.0, 4.0), 4, shape=shape) == "   █"
+    assert render_sparkline((0.0, 0.0, 0.0, 5.0), 4, shape=SparkShape(per_cell=2, newest=4)) == " ▁▁█"
+    assert render_sparkline(tuple(map(float, range(9))), 3, shape=SparkShape(per_cell=1)) == "▇██"
 
 
 @pytest.mark.parametrize("width", [0, -1])
 def test_no_room_is_no_text(width: int) -> None:
-    assert spark((1.0, 2.0), width) == ""
+    assert render_sparkline((1.0, 2.0), width) == ""
 
 
 @pytest.mark.parametrize("width", [1, 5, 18, 40])
@@ -96,7 +96,7 @@ def test_no_room_is_no_text(width: int) -> None:
 @pytest.mark.parametrize("per_cell", [0, 1, 3, 16])
 def test_always_as_wide_as_asked(width: int, count: int, per_cell: int) -> None:
     shape = SparkShape(per_cell=per_cell, newest=1000)
-    drawn = spark(tuple(map(float, range(count))), width, shape=shape)
+    drawn = render_sparkline(tuple(map(float, range(count))), width, shape=shape)
     assert text_width(drawn) == width
     assert drawn.strip() == drawn.lstrip()
     assert bool(drawn.strip()) == bool(count)
@@ -109,8 +109,13 @@ async def test_rate_cells_stand_in_columns_of_one_table() -> None:
         rate_column("bytes", "BYTES/S", spark_width=4, rank=1),
     )
     rows = [
-        Row("a", (Run("a"), rate_cell("8.1k", (1.0, 2.0), 4, number_width=5), rate_cell("1.2M", (1.0,), 4))),
-        Row("b", (Run("b"), rate_cell("0", (0.0,) * 9, 4, number_width=5, tone=Tone.MUTED), Run("?"))),
+        Row(
+            "a",
+            (TextRun("a"), rate_cell("8.1k", (1.0, 2.0), 4, number_width=5), rate_cell("1.2M", (1.0,), 4)),
+        ),
+        Row(
+            "b", (TextRun("b"), rate_cell("0", (0.0,) * 9, 4, number_width=5, tone=Tone.MUTED), TextRun("?"))
+        ),
     ]
     table = BigTable(columns, sort=("rate", True))
     async with WidgetApp(table).run_test(size=(40, 4)) as pilot:

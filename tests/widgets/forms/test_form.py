@@ -9,7 +9,7 @@ from textual.events import Paste
 from textual.pilot import Pilot
 
 from ktui.widgets.forms.form import FormOutcome, FormScreen
-from ktui.widgets.forms.form_fields import FieldKind, FieldRow, FieldSpec, own_error
+from ktui.widgets.forms.form_fields import FieldKind, FieldRow, FieldSpec, basic_field_error
 from ktui.widgets.forms.push_button import PushButton
 from tests.widgets.doubles import WidgetApp, shown_lines
 
@@ -80,7 +80,7 @@ async def settled(pilot: Pilot[None]) -> None:
     ],
 )
 def test_a_field_checks_its_own_kind(spec: FieldSpec, value: str, error: str) -> None:
-    assert own_error(spec, value) == error
+    assert basic_field_error(spec, value) == error
 
 
 async def test_filled_in_by_keyboard_and_sent() -> None:

@@ -3,7 +3,7 @@ from __future__ import annotations
 from textual.strip import Strip
 
 from ktui.widgets.lines.lines_panel import LinesPanel
-from ktui.widgets.text.cells import Line, Run, Tone, line
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 from tests.widgets.doubles import WidgetApp, shown_lines
 
 SIZE = (40, 10)
@@ -29,7 +29,7 @@ async def test_equal_lines_draw_nothing_and_a_changed_one_draws_itself() -> None
         panel.show(numbered(8))
         await pilot.pause()
         assert panel.rendered == []
-        panel.show([*numbered(3), line(Run("other", Tone.BAD)), *numbered(8)[4:]])
+        panel.show([*numbered(3), line(TextRun("other", Tone.BAD)), *numbered(8)[4:]])
         await pilot.pause()
         assert panel.rendered == [3]
         assert shown_lines(panel)[2:5] == ["line 2", "other", "line 4"]

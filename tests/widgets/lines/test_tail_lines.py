@@ -11,7 +11,7 @@ from textual.pilot import Pilot
 from textual.strip import Strip
 
 from ktui.widgets.lines.tail_lines import GUTTER, TailLines
-from ktui.widgets.text.cells import Line, Run, Tone, line
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 from tests.widgets.doubles import shown_lines
 
 
@@ -27,7 +27,7 @@ class Numbered:
     def line(self, number: int) -> Line:
         assert self.first <= number < self.end
         self.made.append(number)
-        return line(Run("p1 ", Tone.MUTED), f"{self.word} {number}")
+        return line(TextRun("p1 ", Tone.MUTED), f"{self.word} {number}")
 
 
 class CountingLines(TailLines):

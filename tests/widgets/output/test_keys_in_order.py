@@ -13,7 +13,7 @@ from textual.pilot import Pilot
 from ktui.widgets.bars.filter_bar import FilterBar
 from ktui.widgets.forms.confirm import ConfirmName
 from ktui.widgets.forms.push_button import PushButton
-from ktui.widgets.output.keys_in_order import KeysInOrder
+from ktui.widgets.output.keys_in_order import OrderedKeysApp
 from tests.support.patience import PATIENCE_S
 
 SLOW_S = 2.5
@@ -26,7 +26,7 @@ class SlowDialog(ConfirmName):
         await asyncio.sleep(SLOW_S)
 
 
-class OpeningApp(KeysInOrder[None]):
+class OpeningApp(OrderedKeysApp[None]):
     """Opens its line with `o`; every other letter that is not typed is noted."""
 
     BINDINGS: ClassVar[list[BindingType]] = [

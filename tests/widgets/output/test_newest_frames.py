@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.widgets.output.unread_frames import FramesUnderWay
+from ktui.widgets.output.unread_frames import FrameTracker
 from tests.support.programs.terminal import ROOT, Terminal
 from tests.widgets.counting_app import LAST
 
@@ -59,7 +59,7 @@ def test_no_answer_is_left_for_the_shell(tmp_path: Path) -> None:
 
 def test_a_slow_line_gets_parts_that_do_not_hold_a_key_up() -> None:
     now = 0.0
-    way = FramesUnderWay(lambda: now)
+    way = FrameTracker(lambda: now)
     answers = ((100, 0.05), (4_000, 0.25), (4_000, 0.25), (4_000, 0.051))
     told = []
     for size, seconds in answers:
@@ -71,7 +71,7 @@ def test_a_slow_line_gets_parts_that_do_not_hold_a_key_up() -> None:
 
 
 def test_an_answer_counts_for_all_frames_before_it_and_a_lost_one_is_not_waited_for() -> None:
-    way = FramesUnderWay(lambda: 0.0)
+    way = FrameTracker(lambda: 0.0)
     way.register_frame(5_000)
     way.register_frame(10)
     assert not way.has_room

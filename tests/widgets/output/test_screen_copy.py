@@ -14,7 +14,7 @@ from textual.strip import Strip
 
 from ktui.widgets.output.cell_rows import CellRow
 from ktui.widgets.output.looks import PLAIN
-from ktui.widgets.output.screen_copy import ScreenCopy
+from ktui.widgets.output.screen_copy import ScreenBuffer
 from tests.support.programs.emulator import Emulator
 
 SIZE = Size(40, 6)
@@ -64,7 +64,7 @@ def test_differences_lead_to_what_textual_would_have_written() -> None:
     dice = random.Random(20)
     console = Console(color_system="truecolor", force_terminal=True)
     for _ in range(40):
-        copy, shown, written = ScreenCopy(SIZE, ColorSystem.TRUECOLOR), Emulator(*SIZE), Emulator(*SIZE)
+        copy, shown, written = ScreenBuffer(SIZE, ColorSystem.TRUECOLOR), Emulator(*SIZE), Emulator(*SIZE)
         for turn in range(8):
             update = part(dice) if turn and dice.random() < 0.8 else whole(dice)
             copy.apply_update(update)
@@ -86,7 +86,7 @@ def test_half_of_a_wide_character_is_none() -> None:
 
 
 def test_what_a_terminal_lost_is_sent_again() -> None:
-    copy = ScreenCopy(SIZE, ColorSystem.TRUECOLOR)
+    copy = ScreenBuffer(SIZE, ColorSystem.TRUECOLOR)
     copy.apply_update(whole(random.Random(4)))
     first = copy.difference()
     copy.mark_sent()

@@ -6,7 +6,7 @@ from textual.pilot import Pilot
 
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import EMPTY_MODEL, Row, TupleModel
-from ktui.widgets.text.cells import ColumnSpec, Run, Tone
+from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone
 from tests.widgets.doubles import (
     COLUMNS,
     LETTERS,
@@ -83,10 +83,10 @@ async def test_only_lines_that_look_different_are_drawn() -> None:
 async def test_a_change_outside_the_cut_cell_draws_nothing() -> None:
     app = TableApp(CountingTable([ColumnSpec("name", "NAME", 5)]))
     async with app.run_test(size=SIZE) as pilot:
-        app.table.show(TupleModel([Row("k", (Run("long name one"),))]))
+        app.table.show(TupleModel([Row("k", (TextRun("long name one"),))]))
         await pilot.pause()
         app.table.rendered = []
-        app.table.show(TupleModel([Row("k", (Run("long name two"),))]))
+        app.table.show(TupleModel([Row("k", (TextRun("long name two"),))]))
         await pilot.pause()
         assert app.table.rendered == []
 
@@ -144,7 +144,7 @@ async def test_the_selected_row_keeps_its_colours(theme: str, is_underlined: boo
     app.theme = theme
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))
-        rows = [Row(name, (Run(name, Tone.BAD), Run("▁▃▇", Tone.ACCENT))) for name in ("one", "two")]
+        rows = [Row(name, (TextRun(name, Tone.BAD), TextRun("▁▃▇", Tone.ACCENT))) for name in ("one", "two")]
         table.show(TupleModel(rows))
         await pilot.pause()
         selected, other = (list(table.render_line(y)) for y in (1, 2))
@@ -303,9 +303,9 @@ async def test_marks_and_signs_stand_before_the_row() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         rows = [
-            Row("a", (Run("a"),), sign="✕"),
-            Row("b", (Run("b"),), marked=True, sign="✕"),
-            Row("c", (Run("c"),)),
+            Row("a", (TextRun("a"),), sign="✕"),
+            Row("b", (TextRun("b"),), marked=True, sign="✕"),
+            Row("c", (TextRun("c"),)),
         ]
         app.table.show(TupleModel(rows))
         await pilot.pause()

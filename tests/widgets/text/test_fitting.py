@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.widgets.text.cells import Align, Run, Tone, line, plain
+from ktui.widgets.text.cells import Align, TextRun, Tone, line, plain
 from ktui.widgets.text.fitting import (
     cell_width,
     cut,
@@ -51,27 +51,31 @@ def test_head_never_cuts_through_a_wide_character() -> None:
 
 
 def test_cut_line_keeps_the_tones_and_ends_with_an_ellipsis() -> None:
-    whole = line("up ", Run("missing", Tone.BAD), " since")
-    assert cut_line(whole, 8) == (Run("up "), Run("miss…", Tone.BAD))
+    whole = line("up ", TextRun("missing", Tone.BAD), " since")
+    assert cut_line(whole, 8) == (TextRun("up "), TextRun("miss…", Tone.BAD))
     assert cut_line(whole, cell_width(whole)) == whole
-    assert cut_line(whole, 3) == (Run("up…"),)
+    assert cut_line(whole, 3) == (TextRun("up…"),)
 
 
 @pytest.mark.parametrize("width", range(20))
 def test_fit_line_is_exactly_as_wide_as_asked(width: int) -> None:
-    whole = line("up ", Run("missing", Tone.BAD), "", Run("日本", Tone.CHANGED))
+    whole = line("up ", TextRun("missing", Tone.BAD), "", TextRun("日本", Tone.CHANGED))
     assert cell_width(fit_line(whole, width)) == width
     assert cell_width(fit_line(whole, width, Align.RIGHT)) == width
 
 
 def test_an_underlined_tone_does_not_underline_the_padding() -> None:
-    assert fit_line(Run("a", Tone.CHANGED), 3) == (Run("a", Tone.CHANGED), Run("  "))
+    assert fit_line(TextRun("a", Tone.CHANGED), 3) == (TextRun("a", Tone.CHANGED), TextRun("  "))
 
 
 def test_wrapping_breaks_at_spaces_and_keeps_tones() -> None:
-    whole = line("the broker ", Run("three is", Tone.BAD), " missing")
+    whole = line("the broker ", TextRun("three is", Tone.BAD), " missing")
     assert [plain(part) for part in wrap_line(whole, 12)] == ["the broker", "three is", "missing"]
-    assert wrap_line(whole, 12)[1] == (Run("three", Tone.BAD), Run(" ", Tone.BAD), Run("is", Tone.BAD))
+    assert wrap_line(whole, 12)[1] == (
+        TextRun("three", Tone.BAD),
+        TextRun(" ", Tone.BAD),
+        TextRun("is", Tone.BAD),
+    )
 
 
 def test_wrapping_a_name_without_spaces_loses_nothing() -> None:
@@ -87,7 +91,7 @@ def test_wrapping_keeps_the_indent_and_an_empty_line() -> None:
 
 
 def test_a_spare_run_is_left_out_whole() -> None:
-    whole = (Run("__consumer_offsets"), Run(" internal", Tone.MUTED, is_spare=True))
+    whole = (TextRun("__consumer_offsets"), TextRun(" internal", Tone.MUTED, is_spare=True))
     assert plain(cut_line(whole, 27)) == "__consumer_offsets internal"
     assert plain(cut_line(whole, 26)) == "__consumer_offsets"
     assert plain(cut_line(whole, 18)) == "__consumer_offsets"

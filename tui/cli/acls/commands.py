@@ -15,7 +15,7 @@ from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 
 R = TypeVar("R")
-ONE_RESOURCE: Final = (
+ONE_RESOURCE_MESSAGE: Final = (
     "Specify exactly one of --topic, --group, --transactional-id, --delegation-token, "
     "--user-principal or --cluster."
 )
@@ -43,7 +43,7 @@ def resource_options(command: Callable[..., R]) -> Callable[..., R]:
     return command
 
 
-def taken_resource(given: dict[str, Any]) -> tuple[ResourceKind, str] | None:
+def pop_resource(given: dict[str, Any]) -> tuple[ResourceKind, str] | None:
     """Remove the resource options from `given`, and return the selected type and name, or None if there is none.
 
     Raises UsageError if more than one resource was specified.
@@ -61,7 +61,7 @@ def taken_resource(given: dict[str, Any]) -> tuple[ResourceKind, str] | None:
         if name is not None
     ]
     if len(found) > 1:
-        raise click.UsageError(ONE_RESOURCE)
+        raise click.UsageError(ONE_RESOURCE_MESSAGE)
     return found[0] if found else None
 
 
@@ -81,7 +81,7 @@ def list_acls(target: ConnectionConfig, *, principal: str | None, as_json: bool,
     """
     from ktui.tui.cli.acls.reading import list_acls
 
-    resource = taken_resource(given)
+    resource = pop_resource(given)
     require_address(target)
     run_command(lambda: list_acls(target, principal, resource, as_json=as_json))
 
@@ -99,9 +99,9 @@ def check(target: ConnectionConfig, principal: str, *, host: str | None, as_json
     """
     from ktui.tui.cli.acls.reading import check_access
 
-    resource = taken_resource(given)
+    resource = pop_resource(given)
     if resource is None:
-        raise click.UsageError(ONE_RESOURCE)
+        raise click.UsageError(ONE_RESOURCE_MESSAGE)
     if ":" not in principal:
         raise click.UsageError(f"The principal needs a type, e.g. User:{principal}.")
     require_address(target)

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from typing import Any
 
-from ktui.adapters.acls.evaluate import AccessVerdict, verdicts
+from ktui.adapters.acls.evaluate import AccessVerdict, evaluate_all_operations
 from ktui.adapters.acls.hosts import cluster_supports_cidr
 from ktui.adapters.acls.model import AclEntry, ResourceKind
 from ktui.adapters.acls.questions import fetch_acls
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.one_round import open_cluster
-from ktui.tui.cli.exits import Exit
+from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
-from ktui.tui.cli.text_table import screen_lines, table_lines
+from ktui.tui.cli.text_table import screen_table_lines, table_lines
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.acls import rows as acl_rows
 
@@ -36,8 +36,10 @@ async def list_acls(
     if as_json:
         print_json({"acls": [acl_document(entry) for entry in matching]})
     else:
-        print_lines(screen_lines(acl_rows.ACL_COLUMNS, acl_rows.acl_rows(matching, _match_all, "principal")))
-    return Exit.DONE
+        print_lines(
+            screen_table_lines(acl_rows.ACL_COLUMNS, acl_rows.acl_rows(matching, _match_all, "principal"))
+        )
+    return ExitCode.DONE
 
 
 async def check_access(
@@ -48,7 +50,7 @@ async def check_access(
     async with open_cluster(target) as cluster:
         snapshot = await cluster.snapshot()
         entries = await fetch_acls(cluster.pool, timeout_s=target.timeout_s)
-    by_operation = verdicts(
+    by_operation = evaluate_all_operations(
         entries, principal, kind, name, host=host, has_cidr=cluster_supports_cidr(snapshot)
     )
     if as_json:
@@ -56,13 +58,13 @@ async def check_access(
         print_json(
             {"principal": principal, "kind": kind, "name": name, "host": host, "operations": operations}
         )
-        return Exit.DONE
+        return ExitCode.DONE
     rows = [
         (operation.value, verdict.answer.value, safe(verdict.explanation))
         for operation, verdict in by_operation.items()
     ]
-    print_lines([*table_lines(("OPERATION", "ANSWER", "REASON"), rows), acl_rows.SUPER_USERS])
-    return Exit.DONE
+    print_lines([*table_lines(("OPERATION", "ANSWER", "REASON"), rows), acl_rows.SUPER_USERS_NOTE])
+    return ExitCode.DONE
 
 
 def acl_document(entry: AclEntry) -> dict[str, Any]:

@@ -51,7 +51,7 @@ broker.aliases["may-stop"] = "safe-to-stop"
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
-def may_stop(
+def check_safe_to_stop(
     target: ConnectionConfig,
     *,
     ids: tuple[int, ...],
@@ -70,7 +70,9 @@ def may_stop(
 
     Alias: ktui broker may-stop
     """
-    from ktui.tui.cli.brokers.may_stop import may_stop
+    from ktui.tui.cli.brokers.may_stop import check_safe_to_stop
 
     require_address(target)
-    run_command(lambda: may_stop(target, ids, rack=rack, margin=margin, wait_s=wait_s, as_json=as_json))
+    run_command(
+        lambda: check_safe_to_stop(target, ids, rack=rack, margin=margin, wait_s=wait_s, as_json=as_json)
+    )

@@ -14,27 +14,31 @@ from ktui.adapters.cluster.model import MIN_ISR, ClusterSnapshot, Mode
 from ktui.adapters.common.errors import (
     AdapterError,
     ConfigError,
-    ConnectFailed,
+    ConnectError,
     NoResponseError,
-    NotSupported,
+    NotSupportedError,
     RequestError,
-    WayFailed,
+    TunnelConnectError,
 )
 from ktui.adapters.live.advice import with_advice
-from ktui.adapters.live.one_round import OpenCluster, open_cluster, with_topics
+from ktui.adapters.live.one_round import OpenCluster, open_cluster, require_topics
 from ktui.adapters.stopping.ask import StopCheck
 from ktui.adapters.stopping.judge import node_ids, with_blocks
-from ktui.adapters.stopping.model import Answer, Judgement, Unseen
-from ktui.adapters.stopping.preconditions import unverified
-from ktui.adapters.stopping.probes import Probes
-from ktui.tui.cli.brokers.may_stop_text import document, lines, waiting
-from ktui.tui.cli.exits import Exit, complain, note
-from ktui.tui.cli.printing import print_json, print_lines, tell_faults
+from ktui.adapters.stopping.model import MissingEvidence, StopAnswer, StopAssessment
+from ktui.adapters.stopping.preconditions import unverified_blocks
+from ktui.adapters.stopping.probes import StopProbes
+from ktui.tui.cli.brokers.may_stop_text import verdict_lines, verdicts_document, waiting_reason
+from ktui.tui.cli.exits import ExitCode, print_error, print_note
+from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.stopping_words import with_detail
+from ktui.tui.text.stopping_words import describe_blocker
 
-_EXIT_CODES: Final = {Answer.YES: Exit.DONE, Answer.NO: Exit.REFUSED, Answer.UNKNOWN: Exit.NO_CONNECTION}
-RETRY_S: Final = 2.0
+_EXIT_CODES: Final = {
+    StopAnswer.YES: ExitCode.DONE,
+    StopAnswer.NO: ExitCode.REFUSED,
+    StopAnswer.UNKNOWN: ExitCode.NO_CONNECTION,
+}
+RETRY_INTERVAL_S: Final = 2.0
 
 
 class _WaitDeadline:
@@ -50,11 +54,11 @@ class _WaitDeadline:
             return False
         if reason != self._last_reason:
             self._last_reason = reason
-            note(f"waiting: {reason}")
+            print_note(f"waiting: {reason}")
         return True
 
 
-async def may_stop(
+async def check_safe_to_stop(
     target: ConnectionConfig,
     ids: Sequence[int],
     *,
@@ -73,19 +77,19 @@ async def may_stop(
             async with open_cluster(target, with_settings=True) as cluster:
                 judgement = await _poll_until_safe(cluster, ids, rack, margin, wait)
             break
-        except (RequestError, NotSupported) as error:
-            complain(with_advice(error))
-            return Exit.NO_CONNECTION
+        except (RequestError, NotSupportedError) as error:
+            print_error(with_advice(error))
+            return ExitCode.NO_CONNECTION
         except AdapterError as error:
             if not (_is_transient(error) and wait.keep_waiting(str(error))):
                 raise
-            await asyncio.sleep(RETRY_S)
-    for detail in dict.fromkeys(with_detail(reason) for reason in judgement.blocks if reason.detail):
-        complain(detail)
+            await asyncio.sleep(RETRY_INTERVAL_S)
+    for detail in dict.fromkeys(describe_blocker(reason) for reason in judgement.blocks if reason.detail):
+        print_error(detail)
     if as_json:
-        print_json(document(judgement))
+        print_json(verdicts_document(judgement))
     else:
-        print_lines(lines(judgement))
+        print_lines(verdict_lines(judgement))
     return _EXIT_CODES[judgement.answer]
 
 
@@ -94,19 +98,19 @@ def _is_transient(error: AdapterError) -> bool:
 
     The broker that was just restarted may be the only known address. Authentication failures are not retried.
     """
-    if isinstance(error, ConnectFailed):
-        return (error.is_refused or error.is_silent) and not isinstance(error, WayFailed)
+    if isinstance(error, ConnectError):
+        return (error.is_refused or error.is_silent) and not isinstance(error, TunnelConnectError)
     return isinstance(error, NoResponseError)
 
 
 async def _poll_until_safe(
     cluster: OpenCluster, ids: Sequence[int], rack: str | None, margin: int, wait: _WaitDeadline
-) -> Judgement:
+) -> StopAssessment:
     """Repeat the stop check, and return the first yes, or the last verdicts if time runs out or waiting cannot help."""
-    snapshot = with_topics(await cluster.snapshot())
-    tell_faults(fault for fault in snapshot.faults if fault.what == MIN_ISR)
+    snapshot = require_topics(await cluster.snapshot())
+    print_read_failures(fault for fault in snapshot.faults if fault.what == MIN_ISR)
     nodes, timeout_s = _selected_nodes(snapshot, ids, rack), cluster.target.timeout_s
-    probes = Probes(cluster.pool, cluster.zookeeper, timeout_s=timeout_s)
+    probes = StopProbes(cluster.pool, cluster.zookeeper, timeout_s=timeout_s)
     check = StopCheck(
         cluster.pool,
         cluster.newest,
@@ -121,7 +125,7 @@ async def _poll_until_safe(
         if not judgement.may_stop:
             _require_nodes_exist(cluster.newest(), ids)
             if any(reason.is_permanent for reason in judgement.blocks) or not wait.keep_waiting(
-                waiting(judgement)
+                waiting_reason(judgement)
             ):
                 return judgement
             continue
@@ -130,8 +134,8 @@ async def _poll_until_safe(
             if not was_partial:  # otherwise the yes may predate the latest metadata
                 return judgement
         elif not wait.keep_waiting("the cluster metadata is incomplete"):
-            tell_faults(snapshot.faults)
-            return with_blocks(judgement, unverified(Unseen.METADATA))
+            print_read_failures(snapshot.faults)
+            return with_blocks(judgement, unverified_blocks(MissingEvidence.METADATA))
 
 
 def _require_nodes_exist(snapshot: ClusterSnapshot, ids: Sequence[int]) -> None:

@@ -7,34 +7,38 @@ from dataclasses import replace
 from itertools import islice
 from typing import Any, Final
 
-from ktui.adapters.stopping.judge import as_one
-from ktui.adapters.stopping.model import Judgement, Reason, Role, Verdict
+from ktui.adapters.stopping.judge import combine_verdicts
+from ktui.adapters.stopping.model import NodeRole, StopAssessment, StopVerdict, UnsafeReason
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.stopping_words import harm, nodes, unverified_list
+from ktui.tui.text.stopping_words import describe_stop_reason, format_nodes, unverified_list
 
-NAMES_SHOWN: Final = 20
-_NOUNS: Final = {Role.BROKER: "broker", Role.CONTROLLER: "controller", Role.BOTH: "broker and controller"}
+MAX_PARTITIONS_SHOWN: Final = 20
+_NOUNS: Final = {
+    NodeRole.BROKER: "broker",
+    NodeRole.CONTROLLER: "controller",
+    NodeRole.BOTH: "broker and controller",
+}
 
 
-def lines(judgement: Judgement) -> Iterator[str]:
+def verdict_lines(judgement: StopAssessment) -> Iterator[str]:
     """Yield a verdict for each node, or one for all nodes together, followed by its blockers and warnings."""
     if judgement.are_together and len(judgement.verdicts) > 1:
-        subject = nodes([verdict.id for verdict in judgement.verdicts], _common_noun(judgement))
+        subject = format_nodes([verdict.id for verdict in judgement.verdicts], _common_noun(judgement))
         yield f"{subject} together: {judgement.answer}"
-        yield from _reason_lines(as_one(judgement))
+        yield from _reason_lines(combine_verdicts(judgement))
         return
     for verdict in judgement.verdicts:
         yield f"{_node_name(verdict)}: {_format_answer(verdict)}"
         yield from _reason_lines(verdict)
 
 
-def _common_noun(judgement: Judgement) -> str:
+def _common_noun(judgement: StopAssessment) -> str:
     """Return "broker" or "controller" if all nodes have only that role, or else "node"."""
     roles = {verdict.role for verdict in judgement.verdicts}
-    return _NOUNS[roles.pop()] if roles in ({Role.BROKER}, {Role.CONTROLLER}) else "node"
+    return _NOUNS[roles.pop()] if roles in ({NodeRole.BROKER}, {NodeRole.CONTROLLER}) else "node"
 
 
-def _reason_lines(verdict: Verdict) -> Iterator[str]:
+def _reason_lines(verdict: StopVerdict) -> Iterator[str]:
     """Yield the lines for a verdict's blockers, warnings and unverified preconditions."""
     for reason in verdict.blocks:
         yield from _format_reason(reason, is_warning=False)
@@ -44,13 +48,13 @@ def _reason_lines(verdict: Verdict) -> Iterator[str]:
         yield f"  {unverified}"
 
 
-def waiting(judgement: Judgement) -> str:
+def waiting_reason(judgement: StopAssessment) -> str:
     """Describe the first blocker, without its countdown, so that the text changes only when the blocker does."""
     verdict = next(verdict for verdict in judgement.verdicts if not verdict.may_stop)
-    return f"{_node_name(verdict)}: {harm(replace(verdict.blocks[0], ready_in_s=None))}"
+    return f"{_node_name(verdict)}: {describe_stop_reason(replace(verdict.blocks[0], ready_in_s=None))}"
 
 
-def document(judgement: Judgement) -> dict[str, Any]:
+def verdicts_document(judgement: StopAssessment) -> dict[str, Any]:
     """Return the JSON representation of the verdicts. Scripts rely on its fields."""
     return {
         "may_stop": judgement.may_stop,
@@ -74,7 +78,7 @@ def document(judgement: Judgement) -> dict[str, Any]:
     }
 
 
-def _reason_documents(reasons: Sequence[Reason]) -> list[dict[str, Any]]:
+def _reason_documents(reasons: Sequence[UnsafeReason]) -> list[dict[str, Any]]:
     """Return the JSON representation of each blocker or warning."""
     return [
         {
@@ -90,26 +94,26 @@ def _reason_documents(reasons: Sequence[Reason]) -> list[dict[str, Any]]:
     ]
 
 
-def _node_name(verdict: Verdict) -> str:
+def _node_name(verdict: StopVerdict) -> str:
     """Return the node's role and ID, such as "broker 2"."""
     return f"{_NOUNS[verdict.role]} {verdict.id}"
 
 
-def _format_answer(verdict: Verdict) -> str:
+def _format_answer(verdict: StopVerdict) -> str:
     """Return the verdict's answer as text, with a remark if the node is already down or is the active controller."""
     if verdict.may_stop and verdict.is_away:
         return "yes, it is already down"
-    if verdict.may_stop and verdict.is_active and verdict.role is Role.BROKER:
+    if verdict.may_stop and verdict.is_active and verdict.role is NodeRole.BROKER:
         return "yes, but stop it last because it is the active controller"
     if verdict.may_stop and verdict.is_active:
         return "yes, but stop it after the other controllers because it is the active controller"
     return str(verdict.answer)
 
 
-def _format_reason(reason: Reason, *, is_warning: bool) -> Iterator[str]:
+def _format_reason(reason: UnsafeReason, *, is_warning: bool) -> Iterator[str]:
     """Yield the description of a blocker or warning, followed by the affected partitions if there are several."""
-    yield f"  {harm(reason, is_warning=is_warning)}"
+    yield f"  {describe_stop_reason(reason, is_warning=is_warning)}"
     if reason.total > 1:
-        names = [safe(f"{topic}-{index}") for topic, index in islice(reason.partitions, NAMES_SHOWN)]
+        names = [safe(f"{topic}-{index}") for topic, index in islice(reason.partitions, MAX_PARTITIONS_SHOWN)]
         more = f" and {reason.total - len(names):,} more" if reason.total > len(names) else ""
         yield f"    {', '.join(names)}{more}"

@@ -61,9 +61,9 @@ class ChangeCommand(StrictCommand):
     def get_params(self, ctx: click.Context) -> list[click.Parameter]:
         """Return the parameters, loading the operation and generating them on first use."""
         if self.callback is None:
-            from ktui.adapters.changes.registry import BY_NAME
+            from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 
-            operation = BY_NAME[self._operation]
+            operation = OPERATIONS_BY_NAME[self._operation]
             self.callback = connection_options(lambda target, **given: self.run(operation, target, given))
             own = [
                 parameter
@@ -86,12 +86,12 @@ class ChangeCommand(StrictCommand):
             module, _, name = self._handler_path.rpartition(".")
             getattr(import_module(f"ktui.tui.cli.{module}"), name)(target, given)
             return
-        from ktui.adapters.changes.registry import operation_of
+        from ktui.adapters.changes.registry import operation_for
         from ktui.tui.cli.changes.run_change import change_cluster
 
         confirmed, validate_only = given.pop(CONFIRMED, None), given.pop(_VALIDATE_ONLY, False)
-        change = operation.build_change(values_given(operation, given))
-        operation_of(change).check(change)
+        change = operation.build_change(parse_field_values(operation, given))
+        operation_for(change).check(change)
         run_command(lambda: change_cluster(target, change, confirmed=confirmed, is_tried=validate_only))
 
     def _generate_parameters(self, field: Field) -> Iterable[click.Parameter]:
@@ -151,44 +151,44 @@ def is_given(value: object) -> bool:
     return value is not None and value is not False and value != ()
 
 
-def values_given(operation: Operation[Any], given: Mapping[str, Any]) -> dict[str, Any]:
+def parse_field_values(operation: Operation[Any], given: Mapping[str, Any]) -> dict[str, Any]:
     """Parse the options into the operation's field values, as a form parses its input. Raises UsageError if any
     is invalid.
     """
-    from ktui.adapters.typed.fields import FieldFault, Now, OneOf, value_of
+    from ktui.adapters.typed.fields import FieldError, FieldTimeContext, OneOf, parse_field_value
 
-    now = Now(lambda: round(time.time() * 1000))
+    now = FieldTimeContext(lambda: round(time.time() * 1000))
     values: dict[str, Any] = {}
     try:
         _reject_empty_values(operation, given)
         for field in operation.fields:
             if not isinstance(field, OneOf):
                 if not field.is_secret:
-                    values[field.name] = value_of(field, given.get(field.name), now)
+                    values[field.name] = parse_field_value(field, given.get(field.name), now)
                 continue
             chosen = [alternative for alternative in field.ways if is_given(given[alternative.name])]
             if len(chosen) > 1 or (field.is_needed and not chosen):
                 raise click.UsageError(_exactly_one_message(field.ways))
             values[field.name] = next(
                 (
-                    (alternative.name, value_of(alternative, given[alternative.name], now))
+                    (alternative.name, parse_field_value(alternative, given[alternative.name], now))
                     for alternative in chosen
                 ),
                 None,
             )
-    except FieldFault as error:
+    except FieldError as error:
         raise click.UsageError(f"{_display_name(error.field)}: {error.sentence.rstrip('.')}.") from None
     # Prompt for secrets last, so that nobody types a password for an invalid command.
     secrets = (field for field in _cli_fields(operation) if field.is_secret)
-    return {**values, **{field.name: secret_given(field, given) for field in secrets}}
+    return {**values, **{field.name: obtain_secret(field, given) for field in secrets}}
 
 
 def _reject_empty_values(operation: Operation[Any], given: Mapping[str, Any]) -> None:
-    """Raise `FieldFault` if an option or optional argument is blank.
+    """Raise `FieldError` if an option or optional argument is blank.
 
     Otherwise an empty shell variable would be ignored, and the command could change more than was intended.
     """
-    from ktui.adapters.typed.fields import FieldFault
+    from ktui.adapters.typed.fields import FieldError
 
     for field in _cli_fields(operation):
         value = given.get(field.name)
@@ -200,7 +200,7 @@ def _reject_empty_values(operation: Operation[Any], given: Mapping[str, Any]) ->
                 for item in (value if isinstance(value, tuple) else (value,))
             )
         ):
-            raise FieldFault(field, "must not be empty")
+            raise FieldError(field, "must not be empty")
 
 
 def _display_name(field: AnyField) -> str:
@@ -223,7 +223,7 @@ def secret_options(field: Field) -> Iterator[click.Option]:
         yield click.Option([f"{field.option}-{source}", f"{field.name}_{source}"], metavar=metavar, help=text)
 
 
-def secret_given(field: Field, given: Mapping[str, Any]) -> Secret:
+def obtain_secret(field: Field, given: Mapping[str, Any]) -> Secret:
     """Read a secret from the file or command in the options, or else prompt for it twice.
 
     Raises UsageError if there is no usable source, and ConfigError if the secret cannot be read.
@@ -249,10 +249,10 @@ def secret_given(field: Field, given: Mapping[str, Any]) -> Secret:
 
 def _read_secret(field: Field, source: str, value: str) -> Secret:
     """Read a secret from one source: a file, a command or a prompt."""
-    from ktui.tui.profiles.secret_values import secret_of
-    from ktui.tui.profiles.values import Table
+    from ktui.tui.profiles.secret_values import read_secret
+    from ktui.tui.profiles.values import ConfigTable
 
-    class OptionTable(Table):
+    class OptionTable(ConfigTable):
         """A config table whose errors name the command-line option that supplied the secret."""
 
         def error(self, name: str, reason: str) -> ConfigError:
@@ -262,4 +262,4 @@ def _read_secret(field: Field, source: str, value: str) -> Secret:
                 return ConfigError(f"No {field.label.lower()} was entered. Nothing was changed.")
             return ConfigError(f"{field.option}-{source}: {reason}")
 
-    return secret_of(OptionTable({field.name: {source: value}}, (), "", ""), field.name)
+    return read_secret(OptionTable({field.name: {source: value}}, (), "", ""), field.name)

@@ -5,24 +5,24 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from ktui.adapters.changes.without_cluster import operator_without_cluster
-from ktui.tui.cli.changes.run_change import carry_out, change_cluster
+from ktui.adapters.changes.without_cluster import create_clusterless_executor
+from ktui.tui.cli.changes.run_change import change_cluster, execute_change
 from ktui.tui.cli.options import has_address
-from ktui.tui.cli.printing import tell_change
+from ktui.tui.cli.printing import print_change_result
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.change import Change
     from ktui.adapters.client.connections.config import ConnectionConfig
-    from ktui.adapters.connectors.worker import Worker
+    from ktui.adapters.connectors.worker import ConnectWorker
 
 
 async def change_service(
     target: ConnectionConfig,
     change: Change,
     *,
-    worker: Worker | None = None,
+    worker: ConnectWorker | None = None,
     confirmed: str | None = None,
-    tells: Callable[[str], None] = tell_change,
+    tells: Callable[[str], None] = print_change_result,
 ) -> int:
     """Apply a change to Schema Registry or Kafka Connect, and return the exit code.
 
@@ -32,8 +32,8 @@ async def change_service(
     if has_address(target):
         return await change_cluster(target, change, confirmed=confirmed, tells=tells)
     executor = (
-        operator_without_cluster(target)
+        create_clusterless_executor(target)
         if worker is None
-        else operator_without_cluster(target, worker.cluster_id)
+        else create_clusterless_executor(target, worker.cluster_id)
     )
-    return await carry_out(executor, change, confirmed=confirmed, tells=tells)
+    return await execute_change(executor, change, confirmed=confirmed, tells=tells)

@@ -14,26 +14,26 @@ from typing import Final
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import AdapterError, ConfigError, WrongCluster, ZooKeeperFailed
+from ktui.adapters.common.errors import AdapterError, ConfigError, WrongClusterError, ZooKeeperConnectError
 from ktui.adapters.common.text_files import read_text
 from ktui.adapters.live.advice import zookeeper_advice
-from ktui.tui.cli.colour import takes_colour
-from ktui.tui.cli.exits import Exit, complain, run_command
-from ktui.tui.cli.help_pages import Command
+from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.exits import ExitCode, print_error, run_command
+from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.log import default_log_path
 from ktui.tui.cli.options import connection_options
 from ktui.tui.cli.printing import print_lines
 from ktui.tui.profiles.config import config_path
-from ktui.tui.profiles.redacted import redacted
+from ktui.tui.profiles.redacted import redact_config
 from ktui.tui.text.formats import counted
 
-LOG_BYTES: Final = 200_000
+MAX_BUNDLE_LOG_BYTES: Final = 200_000
 """The maximum number of bytes from the end of the log to include in a bundle."""
 
-Tell = Callable[[str], None]
+LinePrinter = Callable[[str], None]
 
 
-@click.command(cls=Command)
+@click.command(cls=CliCommand)
 @click.option(
     "--bundle",
     type=click.Path(dir_okay=False, path_type=Path),
@@ -77,11 +77,11 @@ async def _run_doctor(target: ConnectionConfig, bundle: Path | None, *, retry_zo
     code = await _check_cluster(target, emit, retry_zookeeper=retry_zookeeper)
     if bundle is not None:
         _write_bundle(bundle, printed)
-        complain(f"wrote {bundle}. Review its contents before you share it.")
+        print_error(f"wrote {bundle}. Review its contents before you share it.")
     return code
 
 
-async def _check_cluster(target: ConnectionConfig, emit: Tell, *, retry_zookeeper: bool) -> Exit:
+async def _check_cluster(target: ConnectionConfig, emit: LinePrinter, *, retry_zookeeper: bool) -> ExitCode:
     """Check ZooKeeper and the brokers, as far as the target specifies them, and return the exit code."""
     cluster_id = None
     if target.zookeeper is not None:
@@ -89,84 +89,92 @@ async def _check_cluster(target: ConnectionConfig, emit: Tell, *, retry_zookeepe
             target, cluster_id = await _check_zookeeper(target, target.zookeeper, emit)
         except AdapterError as error:
             emit(f"  zookeeper  {error}")
-            if isinstance(error, ZooKeeperFailed):
+            if isinstance(error, ZooKeeperConnectError):
                 emit(f"  {'':<10} hint: {zookeeper_advice(error)}")
             if not target.bootstrap_servers:
-                return Exit.NO_CONNECTION
-            return max(Exit.NO_CONNECTION, await _check_brokers(target, emit, retry_zookeeper=False))
+                return ExitCode.NO_CONNECTION
+            return max(ExitCode.NO_CONNECTION, await _check_brokers(target, emit, retry_zookeeper=False))
     if target.bootstrap_controllers and not target.bootstrap_servers:
         emit("  controller not checked: a controller address alone is not enough. Add -b HOST:PORT.")
-        return Exit.NO_CONNECTION
+        return ExitCode.NO_CONNECTION
     return (
         await _check_brokers(target, emit, cluster_id, retry_zookeeper=retry_zookeeper)
         if target.bootstrap_servers
-        else Exit.DONE
+        else ExitCode.DONE
     )
 
 
 async def _check_zookeeper(
-    target: ConnectionConfig, connect_string: str, emit: Tell
+    target: ConnectionConfig, connect_string: str, emit: LinePrinter
 ) -> tuple[ConnectionConfig, str | None]:
     """Look up the cluster in ZooKeeper, print the result, and return the target and the cluster ID.
 
-    A target without brokers gets those registered in ZooKeeper. Raises `WrongCluster` if the cluster ID is not
+    A target without brokers gets those registered in ZooKeeper. Raises `WrongClusterError` if the cluster ID is not
     the expected one.
     """
-    from ktui.adapters.zookeeper.cluster_lookup import look_up
+    from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
     from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
-    from ktui.adapters.zookeeper.connection.zk_config import zk_config_for
+    from ktui.adapters.zookeeper.connection.zk_config import load_zk_config
 
     ensemble = parse_ensemble(connect_string, "--zookeeper")
-    config = zk_config_for(target.zk_config, target.via)
+    config = load_zk_config(target.zk_config, target.via)
     protocol = str(target.security_for_brokers().protocol)
-    found = await look_up(ensemble, config, security_protocol=protocol, timeout_s=target.timeout_s)
+    found = await look_up_cluster(ensemble, config, security_protocol=protocol, timeout_s=target.timeout_s)
     emit(
         f"  zookeeper  {ensemble}: cluster {found.cluster_id or 'ID unknown'}, "
         f"{counted(len(found.brokers), 'broker')} with a {protocol} listener"
     )
     expected = target.expect_cluster_id
     if None not in (expected, found.cluster_id) and found.cluster_id != expected:
-        raise WrongCluster(f"{ensemble} belongs to cluster {found.cluster_id}, not {expected} as expected")
+        raise WrongClusterError(
+            f"{ensemble} belongs to cluster {found.cluster_id}, not {expected} as expected"
+        )
     return replace(target, bootstrap_servers=target.bootstrap_servers or found.brokers), found.cluster_id
 
 
 async def _check_brokers(
-    target: ConnectionConfig, emit: Tell, cluster_id: str | None = None, *, retry_zookeeper: bool
-) -> Exit:
+    target: ConnectionConfig, emit: LinePrinter, cluster_id: str | None = None, *, retry_zookeeper: bool
+) -> ExitCode:
     """Check the broker connections, the permissions and the internal topics, print the findings and return the
     exit code.
     """
-    from ktui.adapters.live.checkup import Rights, check_up
+    from ktui.adapters.live.checkup import ClusterPermissionsCheck, diagnose_cluster
     from ktui.tui.cli.cluster.doctor_text import finding_lines
     from ktui.tui.cli.cluster.doctor_topics import check_topics
 
     is_healthy = True
-    async for finding in check_up(target, cluster_id):
+    async for finding in diagnose_cluster(target, cluster_id):
         is_healthy = is_healthy and finding.is_ok
-        for line in finding_lines(finding, is_coloured=takes_colour()):
+        for line in finding_lines(finding, is_coloured=supports_colour()):
             emit(line)
-        if isinstance(finding, Rights) and finding.cluster_id is not None:
+        if isinstance(finding, ClusterPermissionsCheck) and finding.cluster_id is not None:
             _report_withheld(finding.cluster_id, emit, retry=retry_zookeeper)
-    return await check_topics(target, emit) if is_healthy else Exit.NO_CONNECTION
+    return await check_topics(target, emit) if is_healthy else ExitCode.NO_CONNECTION
 
 
-def _report_withheld(cluster_id: str, emit: Tell, *, retry: bool) -> None:
+def _report_withheld(cluster_id: str, emit: LinePrinter, *, retry: bool) -> None:
     """Print the brokers from which requests that need ZooKeeper are withheld. With `retry`, allow those
     requests again.
     """
-    from ktui.adapters.client.connections.blocking.guard import allow_retry, name_brokers, unanswered_brokers
+    from ktui.adapters.client.connections.blocking.guard import (
+        allow_retry,
+        format_brokers,
+        unanswered_brokers,
+    )
 
     if retry:
         emit(f"  {'retry':<10} {allow_retry(cluster_id)}")
     elif brokers := unanswered_brokers(cluster_id):
-        emit(f"  {'withheld':<10} no response from {name_brokers(brokers)} to a request that needs ZooKeeper")
+        emit(
+            f"  {'withheld':<10} no response from {format_brokers(brokers)} to a request that needs ZooKeeper"
+        )
         emit(f"  {'':<10} hint: when ZooKeeper is up, run this command with --retry-zookeeper")
 
 
 def _redacted_config() -> str:
     """Return the text of `config.toml` without secrets, or a comment that says why it cannot be read."""
     try:
-        return redacted(read_text(config_path(), otherwise="latin-1"))
+        return redact_config(read_text(config_path(), otherwise="latin-1"))
     except ConfigError as error:
         return f"# {error}\n"
 
@@ -190,6 +198,6 @@ def _write_bundle(bundle: Path, printed: list[str]) -> None:
             if config_path().exists():
                 archive.writestr("config.toml", _redacted_config())
             if (path := _log_path()).exists():
-                archive.writestr("ktui.log", path.read_bytes()[-LOG_BYTES:])
+                archive.writestr("ktui.log", path.read_bytes()[-MAX_BUNDLE_LOG_BYTES:])
     except OSError as error:
         raise ConfigError(f"--bundle {bundle}: {error.strerror or error}") from None

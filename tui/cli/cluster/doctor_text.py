@@ -15,20 +15,20 @@ from typing import Final
 
 from ktui import __version__
 from ktui.adapters.acls.model import ResourceKind
-from ktui.adapters.authentication.certificate_times import Lifetime
+from ktui.adapters.authentication.certificate_times import CertificateValidity
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.live.advice import advice
-from ktui.adapters.live.checkup import Finding, OwnCertificate, Reached
-from ktui.tui.actions.permissions import ENOUGH_TO_SEE, SEEING
-from ktui.tui.cli.colour import toned
+from ktui.adapters.live.advice import connection_advice
+from ktui.adapters.live.checkup import ClientCertificateCheck, ConnectionCheck, DiagnosticResult
+from ktui.tui.actions.permissions import MONITORING_PERMISSIONS, READ_ACCESS
+from ktui.tui.cli.colour import colourise
 from ktui.tui.cli.log import default_log_path
 from ktui.tui.profiles.config import config_path, read_config
-from ktui.tui.profiles.topic_patterns import hint_of
+from ktui.tui.profiles.topic_patterns import regex_pattern_hint
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import MODE_WORD
+from ktui.tui.text.words import MODE_LABELS
 from ktui.widgets.text.cells import Tone
 
 LIBRARIES: Final = ("textual", "aiokafka", "kazoo", "kio", "cramjam", "plotext")
@@ -76,7 +76,7 @@ def guard_lines(target: ConnectionConfig) -> Iterator[str]:
     ):
         if patterns:
             yield f"  {label:<10} {', '.join(patterns)}"
-        yield from (f"  {'':<10} {hint}" for hint in map(hint_of, patterns) if hint)
+        yield from (f"  {'':<10} {hint}" for hint in map(regex_pattern_hint, patterns) if hint)
 
 
 def _package_version(name: str) -> str:
@@ -105,16 +105,16 @@ def _describe_log_path(path: Path) -> str:
     return f"{path}" + ("" if os.access(directory, os.W_OK) else " (not writable)")
 
 
-def finding_lines(finding: Finding, *, is_coloured: bool) -> Iterator[str]:
+def finding_lines(finding: DiagnosticResult, *, is_coloured: bool) -> Iterator[str]:
     """Yield the lines for one finding: a connection attempt, the client certificate or the cluster permissions."""
-    if isinstance(finding, Reached):
+    if isinstance(finding, ConnectionCheck):
         yield from _connection_lines(finding, is_coloured)
         return
-    if isinstance(finding, OwnCertificate):
+    if isinstance(finding, ClientCertificateCheck):
         yield f"  {'client':<10} {_format_certificate(finding.lifetime, is_coloured)}"
         return
     if finding.reason is not None:
-        yield toned(f"  cluster    {safe(finding.reason)}", Tone.BAD, is_coloured=is_coloured)
+        yield colourise(f"  cluster    {safe(finding.reason)}", Tone.BAD, is_coloured=is_coloured)
         return
     yield f"  cluster    ID {finding.cluster_id or 'unknown'}, {counted(finding.brokers, 'broker')}"
     if finding.operations is None:
@@ -122,45 +122,45 @@ def finding_lines(finding: Finding, *, is_coloured: bool) -> Iterator[str]:
     else:
         permissions = ", ".join(sorted(finding.operations)) or "unknown (requires Describe on Cluster)"
         yield f"  access     cluster permissions: {permissions}"
-        for grant in ENOUGH_TO_SEE:
+        for grant in MONITORING_PERMISSIONS:
             if grant.kind is ResourceKind.CLUSTER and grant.operation not in finding.operations:
-                features = ", ".join(use.what for use in SEEING if grant in use.needs)
-                yield toned(
+                features = ", ".join(use.what for use in READ_ACCESS if grant in use.needs)
+                yield colourise(
                     f"  {'':<10} missing {grant.text}, required for: {features}",
                     Tone.WARN,
                     is_coloured=is_coloured,
                 )
 
 
-def _connection_lines(attempt: Reached, is_coloured: bool) -> Iterator[str]:
+def _connection_lines(attempt: ConnectionCheck, is_coloured: bool) -> Iterator[str]:
     """Yield the result of each step of a connection attempt, with a hint if a step failed."""
     prefix = f"  {attempt.what:<10} {safe(str(attempt.address))}"
     steps = ", ".join(f"{step} ok" for step in attempt.steps)
     if (mismatch := attempt.mismatch) is not None:
-        yield f"{prefix}: {steps}, but {toned(f'it {safe(mismatch.reason)}', Tone.BAD, is_coloured=is_coloured)}"
-        yield f"  {'':<10} hint: {advice(mismatch.step, mismatch.reason, is_advertised=attempt.is_advertised)}"
+        yield f"{prefix}: {steps}, but {colourise(f'it {safe(mismatch.reason)}', Tone.BAD, is_coloured=is_coloured)}"
+        yield f"  {'':<10} hint: {connection_advice(mismatch.step, mismatch.reason, is_advertised=attempt.is_advertised)}"
         return
     if attempt.is_ok:
         release = f", Kafka {attempt.release}" if attempt.release else ""
-        mode = f", {MODE_WORD[attempt.mode]}" if attempt.mode is not Mode.UNKNOWN else ""
+        mode = f", {MODE_LABELS[attempt.mode]}" if attempt.mode is not Mode.UNKNOWN else ""
         yield f"{prefix}: {steps} in {attempt.seconds * 1000:.0f} ms{release}{mode}"
         if attempt.certificate is not None:
             yield f"  {'':<10} {_format_certificate(attempt.certificate, is_coloured)}"
         return
     passed = f"{steps}, " if steps else ""
-    failed = toned(
+    failed = colourise(
         f"{attempt.failed} failed: {safe(attempt.reason or '')}", Tone.BAD, is_coloured=is_coloured
     )
     yield f"{prefix}: {passed}{failed}"
     if attempt.failed is not None:
-        hint = advice(attempt.failed, attempt.reason or "", is_advertised=attempt.is_advertised)
+        hint = connection_advice(attempt.failed, attempt.reason or "", is_advertised=attempt.is_advertised)
         yield f"  {'':<10} hint: {hint}"
 
 
-def _format_certificate(lifetime: Lifetime, is_coloured: bool) -> str:
+def _format_certificate(lifetime: CertificateValidity, is_coloured: bool) -> str:
     """Describe a certificate's validity period, coloured if it is invalid or expires soon."""
     now = time.time()
     tone = (
         Tone.BAD if not lifetime.is_good(now) else Tone.WARN if lifetime.is_nearly_over(now) else Tone.NORMAL
     )
-    return toned(f"certificate {lifetime.describe(now)}", tone, is_coloured=is_coloured)
+    return colourise(f"certificate {lifetime.describe(now)}", tone, is_coloured=is_coloured)

@@ -14,19 +14,19 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.cluster_id import verified_pool
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.client.requests.internal_topics import uncreatable_message, uncreatable_topics
-from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, in_steps
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.topic_patterns import matches, matches_as_regex
-from ktui.tui.cli.colour import takes_colour, toned
-from ktui.tui.cli.exits import Exit
+from ktui.tui.cli.colour import colourise, supports_colour
+from ktui.tui.cli.exits import ExitCode
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Tone
 
 
-async def check_topics(target: ConnectionConfig, tell: Callable[[str], None]) -> Exit:
+async def check_topics(target: ConnectionConfig, tell: Callable[[str], None]) -> ExitCode:
     """Check internal topics and the profile's topic patterns on a reachable cluster, and pass each line to `tell`.
 
     Returns UNHEALTHY if consumer groups cannot work.
@@ -41,7 +41,9 @@ async def check_topics(target: ConnectionConfig, tell: Callable[[str], None]) ->
         for topic, reason in reasons.items():
             label, tone = ("problem", Tone.BAD) if topic == OFFSETS_TOPIC else ("note", Tone.NORMAL)
             tell(
-                toned(f"  {label:<10} {uncreatable_message(topic, reason)}", tone, is_coloured=takes_colour())
+                colourise(
+                    f"  {label:<10} {uncreatable_message(topic, reason)}", tone, is_coloured=supports_colour()
+                )
             )
         if target.protected_topics or target.mask_rules:
             try:
@@ -51,7 +53,7 @@ async def check_topics(target: ConnectionConfig, tell: Callable[[str], None]) ->
                 tell(f"  patterns   the number of matching topics is unknown: {safe(str(error))}")
     finally:
         await pool.close()
-    return Exit.UNHEALTHY if OFFSETS_TOPIC in reasons else Exit.DONE
+    return ExitCode.UNHEALTHY if OFFSETS_TOPIC in reasons else ExitCode.DONE
 
 
 def pattern_lines(target: ConnectionConfig, topics: Sequence[str]) -> Iterator[str]:
@@ -73,7 +75,7 @@ def pattern_lines(target: ConnectionConfig, topics: Sequence[str]) -> Iterator[s
                     f"{safe(missed[0])}{more}"
                 )
             tone = Tone.WARN if missed or not matched else Tone.NORMAL
-            yield toned(line, tone, is_coloured=takes_colour())
+            yield colourise(line, tone, is_coloured=supports_colour())
 
 
 async def _find_uncreatable_topics(pool: BrokerPool, timeout_s: float) -> Mapping[str, str]:
@@ -93,4 +95,4 @@ async def _find_uncreatable_topics(pool: BrokerPool, timeout_s: float) -> Mappin
 async def _fetch_topic_names(pool: BrokerPool, timeout_s: float) -> list[str]:
     client = KafkaClient(pool, timeout_s=timeout_s)
     raw = await client.on_any_broker(ApiKey.METADATA, lambda link: fetch_metadata(link, None), is_large=True)
-    return [topic.name for topic in (await in_steps(MetadataDecoder().decode_all(raw))).changed]
+    return [topic.name for topic in (await run_steps(MetadataDecoder().decode_all(raw))).changed]

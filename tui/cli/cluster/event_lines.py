@@ -8,19 +8,19 @@ from collections.abc import Iterator
 from itertools import islice
 from typing import Final, Protocol
 
-from ktui.adapters.timeline.entries import Entry, Part
-from ktui.adapters.timeline.story import Story
+from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
+from ktui.adapters.timeline.story import EventGroup
 from ktui.adapters.timeline.timeline import Timeline
 from ktui.adapters.typed.moments import iso_utc
-from ktui.tui.cli.colour import takes_colour, toned
+from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.exports.event_json import entry_line
-from ktui.tui.text.event_words import OBSERVED, folded, story_tone
+from ktui.tui.text.event_words import OBSERVED, event_group_tone, summarize_event_group
 from ktui.widgets.text.cells import Tone
 
-AT_ONCE: Final = 1_000
-CALM_S: Final = 0.5
+MAX_LINES_PER_WRITE: Final = 1_000
+QUIET_PERIOD_S: Final = 0.5
 """The time without new entries after which an event group is printed."""
-STORM_S: Final = 3.0
+MAX_DELAY_S: Final = 3.0
 """The maximum time by which printing is delayed while entries keep arriving."""
 
 
@@ -31,15 +31,15 @@ class EventWriter(Protocol):
         """Write the lines."""
 
 
-class RawLines:
+class JsonEventPrinter:
     """A printer that writes one JSON line per timeline entry, in the order in which the entries are reported."""
 
     def __init__(self, timeline: Timeline) -> None:
-        self._parts: deque[Part] = deque()
+        self._parts: deque[EntryBatch] = deque()
         self._has_new_entries = asyncio.Event()
         timeline.listen(self._enqueue)
 
-    def _enqueue(self, part: Part) -> None:
+    def _enqueue(self, part: EntryBatch) -> None:
         self._parts.append(part)
         self._has_new_entries.set()
 
@@ -49,10 +49,10 @@ class RawLines:
             await self._has_new_entries.wait()
             self._has_new_entries.clear()
             entries = self._drain_entries()
-            while batch := [entry_line(entry) for entry in islice(entries, AT_ONCE)]:
+            while batch := [entry_line(entry) for entry in islice(entries, MAX_LINES_PER_WRITE)]:
                 await output.write(iter(batch))
 
-    def _drain_entries(self) -> Iterator[Entry]:
+    def _drain_entries(self) -> Iterator[TimelineEntry]:
         """Yield the queued entries, removing them from the queue."""
         while self._parts:
             part = self._parts.popleft()
@@ -60,14 +60,14 @@ class RawLines:
                 yield part.entry(index)
 
 
-class FoldedLines:
+class GroupedEventPrinter:
     """A printer that writes one line per event group, and writes it again when the group grows or ends."""
 
     def __init__(self, timeline: Timeline) -> None:
         self._timeline = timeline
-        self._printed: dict[int, Story] = {}
+        self._printed: dict[int, EventGroup] = {}
         self._has_new_entries = asyncio.Event()
-        self._is_coloured = takes_colour()
+        self._is_coloured = supports_colour()
         timeline.listen(lambda part: self._has_new_entries.set())
 
     async def write(self, output: EventWriter) -> None:
@@ -79,9 +79,9 @@ class FoldedLines:
 
     async def _wait_until_quiet(self) -> None:
         """Wait until entries stop arriving, but no longer than the maximum delay."""
-        for _ in range(round(STORM_S / CALM_S)):
+        for _ in range(round(MAX_DELAY_S / QUIET_PERIOD_S)):
             self._has_new_entries.clear()
-            await asyncio.sleep(CALM_S)
+            await asyncio.sleep(QUIET_PERIOD_S)
             if not self._has_new_entries.is_set():
                 return
 
@@ -93,15 +93,17 @@ class FoldedLines:
             if previous is group:
                 continue
             self._printed[group.id] = group
-            if previous is None or folded(previous) != folded(group):
+            if previous is None or summarize_event_group(previous) != summarize_event_group(group):
                 yield self._format_group(group)
         current_ids = {group.id for group in groups}
         self._printed = {key: group for key, group in self._printed.items() if key in current_ids}
 
-    def _format_group(self, group: Story) -> str:
+    def _format_group(self, group: EventGroup) -> str:
         """Format an event group as one line with its start time."""
         timestamp = iso_utc(round(group.started_at * 1000))
         mark = OBSERVED if group.is_observed else " "
-        tone = story_tone(group)
-        text = toned(folded(group), tone, is_coloured=self._is_coloured and tone is not Tone.NORMAL)
+        tone = event_group_tone(group)
+        text = colourise(
+            summarize_event_group(group), tone, is_coloured=self._is_coloured and tone is not Tone.NORMAL
+        )
         return f"{timestamp}{mark} {text}"

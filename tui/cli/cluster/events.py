@@ -8,14 +8,14 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.connect_option import connect_option, with_connect
-from ktui.tui.cli.exits import complain, run_command
-from ktui.tui.cli.help_pages import Command
+from ktui.tui.cli.exits import print_error, run_command
+from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import connection_options, require_address
-from ktui.tui.cli.output import Output
+from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.text.formats import counted
 
 
-@click.command(cls=Command)
+@click.command(cls=CliCommand)
 @click.option("--json", "as_json", is_flag=True, help="Print every change as one line of JSON.")
 @connect_option
 @connection_options
@@ -34,13 +34,13 @@ def events(target: ConnectionConfig, *, connect: str | None, as_json: bool) -> N
 async def _stream_events(target: ConnectionConfig, *, as_json: bool) -> int:
     """Print cluster events until the command is interrupted or standard output is closed."""
     from ktui.adapters.live.one_round import open_cluster
-    from ktui.tui.cli.cluster.event_lines import FoldedLines, RawLines
+    from ktui.tui.cli.cluster.event_lines import GroupedEventPrinter, JsonEventPrinter
 
     async with open_cluster(
         target, with_settings=True, with_connectors=True, follows_replacement=True
     ) as cluster:
-        output = Output()
-        printer = RawLines(cluster.timeline) if as_json else FoldedLines(cluster.timeline)
+        output = AsyncStdout()
+        printer = JsonEventPrinter(cluster.timeline) if as_json else GroupedEventPrinter(cluster.timeline)
         tasks = [asyncio.create_task(printer.write(output)), asyncio.create_task(output.wait_closed())]
         try:
             snapshot = await cluster.connected()
@@ -49,7 +49,7 @@ async def _stream_events(target: ConnectionConfig, *, as_json: bool) -> int:
                 loading_note = (
                     "" if snapshot.is_loaded else ". Topic changes will appear once all topics are loaded"
                 )
-                complain(f"watching {watched} for changes{loading_note}")
+                print_error(f"watching {watched} for changes{loading_note}")
             done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
             for task in done:
                 task.result()

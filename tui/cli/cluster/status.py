@@ -15,22 +15,22 @@ import click
 
 from ktui.adapters.live.advice import with_advice
 from ktui.tui.cli.amounts import Seconds
-from ktui.tui.cli.cluster.status_look import Look, look_at
-from ktui.tui.cli.cluster.status_look import verdict as verdict
+from ktui.tui.cli.cluster.status_look import StatusReport, check_status
+from ktui.tui.cli.cluster.status_look import health_exit_code as verdict
 from ktui.tui.cli.connect_option import connect_option, with_connect
-from ktui.tui.cli.exits import Exit, complain, run_command
-from ktui.tui.cli.help_pages import Command
+from ktui.tui.cli.exits import ExitCode, print_error, run_command
+from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import connection_options, require_address
-from ktui.tui.cli.output import is_read
+from ktui.tui.cli.output import has_reader
 
 if TYPE_CHECKING:
     from ktui.adapters.client.connections.config import ConnectionConfig
     from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.tui.cli.cluster.status_connectors import Dated
+    from ktui.tui.cli.cluster.status_connectors import ConnectorTimesCache
 
-PROBLEMS_SHOWN: Final = 1_000
-PROBLEMS_PRINTED: Final = 20
-GROUPS_S: Final = "30"
+MAX_JSON_PROBLEMS: Final = 1_000
+MAX_TEXT_PROBLEMS: Final = 20
+DEFAULT_GROUPS_S: Final = "30"
 
 
 def _handle_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
@@ -43,15 +43,15 @@ def _handle_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
     def dispatch(*, all_profiles: bool, **given: Any) -> None:
         """Check all profiles if `--all-profiles` is set, or else run the wrapped command."""
         if all_profiles:
-            from ktui.tui.cli.cluster.status_all import status_of_all
+            from ktui.tui.cli.cluster.status_all import run_all_profiles
 
-            status_of_all(given)
+            run_all_profiles(given)
         command(**given)
 
     return dispatch
 
 
-@click.command(cls=Command)
+@click.command(cls=CliCommand)
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @click.option(
     "--all",
@@ -71,7 +71,7 @@ def _handle_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
     "groups_s",
     type=Seconds(min=1),
     is_flag=False,
-    flag_value=GROUPS_S,
+    flag_value=DEFAULT_GROUPS_S,
     metavar="[DURATION]",
     help="Also check consumer groups, and observe lagging groups for this long. Use at least 20s.  [default: 30s]",
 )
@@ -107,7 +107,7 @@ def status(
     With --all-profiles, exits 2 if any cluster is unreachable, and otherwise 1 if any cluster is unhealthy.
     """
     target = with_connect(require_address(target), connect)
-    limit = None if is_all else PROBLEMS_SHOWN
+    limit = None if is_all else MAX_JSON_PROBLEMS
     given = {"watch_s": watch_s, "groups_s": groups_s}
     run_command(lambda: _run_status(target, as_json=as_json, limit=limit, is_strict=is_strict, **given))
 
@@ -120,10 +120,12 @@ def print_status(
     kafka_connect: str | None = None,
 ) -> int:
     """Print the status of the cluster at these addresses as text, and return the exit code of `ktui status`."""
-    from ktui.tui.cli.console import target_of
+    from ktui.tui.cli.console import target_from_addresses
 
-    target = with_connect(target_of(bootstrap_servers, bootstrap_controllers, zookeeper), kafka_connect)
-    return asyncio.run(_run_status(target, as_json=False, limit=PROBLEMS_SHOWN, watch_s=None))
+    target = with_connect(
+        target_from_addresses(bootstrap_servers, bootstrap_controllers, zookeeper), kafka_connect
+    )
+    return asyncio.run(_run_status(target, as_json=False, limit=MAX_JSON_PROBLEMS, watch_s=None))
 
 
 async def _run_status(
@@ -136,29 +138,29 @@ async def _run_status(
     is_strict: bool = False,
 ) -> int:
     """Check the cluster and print its status, once or every `watch_s` seconds, and return the exit code."""
-    from ktui.adapters.polling.head_start import head_start
+    from ktui.adapters.polling.head_start import prefetch_metadata
 
-    ahead = await head_start(target)
+    ahead = await prefetch_metadata(target)
     from ktui.adapters.live.one_round import open_cluster
-    from ktui.adapters.live.problems import ProblemWatch
+    from ktui.adapters.live.problems import ProblemDetector
 
-    watch = ProblemWatch()
+    watch = ProblemDetector()
     watch.limits = target.limits
-    dated: Dated = {}
+    dated: ConnectorTimesCache = {}
     is_watching = watch_s is not None
     async with open_cluster(target, counts_hidden=True, ahead=ahead, with_timeline=is_watching) as cluster:
         while True:
-            report = await look_at(target, cluster, watch, dated, groups_s)
+            report = await check_status(target, cluster, watch, dated, groups_s)
             code = report.code(is_strict=is_strict)
             if watch_s is not None and (silence := cluster.connection_error) is not None:
-                complain(with_advice(silence))
+                print_error(with_advice(silence))
             else:
                 has_connectors = report.connectors is not None
                 unchecked = _unchecked_areas(
                     report.snapshot, groups=groups_s is not None, connectors=has_connectors
                 )
                 _print_report(report, code, unchecked, as_json=as_json, limit=limit)
-            if watch_s is None or not is_read():
+            if watch_s is None or not has_reader():
                 return code
             await asyncio.sleep(watch_s)
 
@@ -170,22 +172,22 @@ def _unchecked_areas(snapshot: ClusterSnapshot, **checked: bool) -> Sequence[str
 
 
 def _print_report(
-    report: Look, code: Exit, unchecked: Sequence[str], *, as_json: bool, limit: int | None
+    report: StatusReport, code: ExitCode, unchecked: Sequence[str], *, as_json: bool, limit: int | None
 ) -> None:
     """Print a status report as text or JSON."""
     from ktui.tui.cli.cluster.status_json import status_document
     from ktui.tui.cli.cluster.status_text import status_lines
-    from ktui.tui.cli.cluster.status_wrong import wrong_document, wrong_lines
+    from ktui.tui.cli.cluster.status_wrong import problem_list_lines, problems_document
     from ktui.tui.cli.printing import print_json, print_lines
 
     snapshot, connectors, problems = report.snapshot, report.connectors, report.wrong
     if as_json:
-        document = {**status_document(snapshot, limit=limit), **wrong_document(problems, unchecked)}
+        document = {**status_document(snapshot, limit=limit), **problems_document(problems, unchecked)}
         print_json({**document, "connectors": None if connectors is None else connectors.document()})
     else:
-        text_limit = PROBLEMS_PRINTED if limit is not None else None
-        problem_lines = wrong_lines(
-            problems, time.time(), limit=text_limit, not_looked_at=unchecked, passes=code is Exit.DONE
+        text_limit = MAX_TEXT_PROBLEMS if limit is not None else None
+        problem_lines = problem_list_lines(
+            problems, time.time(), limit=text_limit, not_looked_at=unchecked, passes=code is ExitCode.DONE
         )
         lines = status_lines(snapshot, limit=text_limit)
         print_lines([*problem_lines, *lines, *(() if connectors is None else connectors.lines())])

@@ -17,30 +17,30 @@ import click
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.errors import AdapterError, ConfigError, NeedsLogin
+from ktui.adapters.common.errors import AdapterError, ConfigError, PromptRequiredError
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.one_round import OpenCluster, open_cluster
-from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.live.problems import ProblemDetector
 from ktui.adapters.problems.model import Problem, Severity
-from ktui.adapters.watching.day import State, read_day
+from ktui.adapters.watching.day import HealthState, read_health_history
 from ktui.aliases import method_aliases
-from ktui.tui.cli.cluster.status_connectors import Dated
-from ktui.tui.cli.cluster.status_json import controller_document, counts
-from ktui.tui.cli.cluster.status_look import Look, look_at, unreachable_listeners, worst_code
-from ktui.tui.cli.cluster.status_wrong import duration
-from ktui.tui.cli.colour import takes_colour
-from ktui.tui.cli.exits import Exit, run_command
+from ktui.tui.cli.cluster.status_connectors import ConnectorTimesCache
+from ktui.tui.cli.cluster.status_json import controller_document, partition_counts
+from ktui.tui.cli.cluster.status_look import StatusReport, check_status, unreachable_listeners, worst_code
+from ktui.tui.cli.cluster.status_wrong import problem_duration
+from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.exits import ExitCode, run_command
 from ktui.tui.cli.log import start_log
-from ktui.tui.cli.output import is_read
+from ktui.tui.cli.output import has_reader
 from ktui.tui.cli.printing import print_json, print_lines
-from ktui.tui.cli.target import NO_ADDRESS, OF_ONE_CLUSTER, is_typed
+from ktui.tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, is_on_command_line
 from ktui.tui.cli.text_table import table_lines
-from ktui.tui.clusters.glance import NEEDS_LOGIN, began
+from ktui.tui.clusters.glance import NEEDS_LOGIN, state_began_at
 from ktui.tui.problems.document import problem_document
-from ktui.tui.problems.verdict import gaps
-from ktui.tui.problems.words import SEVERITY_TONE, effect_words, shell_step, what
+from ktui.tui.problems.verdict import format_unknown_areas
+from ktui.tui.problems.words import SEVERITY_TONE, describe_effect, problem_title, shell_step
 from ktui.tui.profiles.config import read_config
-from ktui.tui.profiles.opening import unattended_target
+from ktui.tui.profiles.opening import unattended_connection_config
 from ktui.tui.profiles.profile import Profile
 from ktui.tui.text.formats import UNKNOWN, counted, number
 from ktui.tui.text.sanitise import safe
@@ -48,7 +48,7 @@ from ktui.widgets.text.cells import Tone
 
 log = logging.getLogger(__name__)
 
-_SINGLE_CLUSTER_OPTIONS: Final = (*NO_ADDRESS, *OF_ONE_CLUSTER, "profile", "connect")
+_SINGLE_CLUSTER_OPTIONS: Final = (*NO_ADDRESS, *NO_CLUSTER_OPTIONS, "profile", "connect")
 _TITLES: Final = (
     "PROFILE",
     "ENVIRONMENT",
@@ -65,11 +65,11 @@ _STATES: Final = ("red", "amber", "unknown", "partly known", "well")
 
 @method_aliases(tell="record_result")
 @dataclass
-class Asked:
+class ProfileStatus:
     """The latest status of one profile's cluster."""
 
     profile: Profile
-    look: Look | None = None
+    look: StatusReport | None = None
     """The latest status report, or None if the cluster is unreachable, in which case `error` gives the reason."""
     error: str | None = "no response yet"
     seen_at: float | None = None
@@ -78,7 +78,7 @@ class Asked:
     """Set once the first check has succeeded or failed."""
     is_strict: bool = False
 
-    def record_result(self, look: Look | None, error: str | None = None) -> None:
+    def record_result(self, look: StatusReport | None, error: str | None = None) -> None:
         """Store the result of a check, which is either a report or an error."""
         self.look, self.error = look, error
         self.seen_at = self.seen_at if look is None else time.monotonic()
@@ -94,7 +94,9 @@ class Asked:
         worst = None if self.look is None else self.look.wrong.worst
         if worst is None or not worst.is_at_least:
             return worst
-        start = began(read_day(self.profile.name), time.time(), State(worst.severity), worst.key)
+        start = state_began_at(
+            read_health_history(self.profile.name), time.time(), HealthState(worst.severity), worst.key
+        )
         return worst if start is None else replace(worst, since=start[0], is_at_least=start[1])
 
     @property
@@ -104,19 +106,19 @@ class Asked:
             return "unknown"
         if self.look.wrong.worst is not None:
             return "red" if self.look.wrong.worst.severity is Severity.RED else "amber"
-        if self.look.code(is_strict=self.is_strict) is not Exit.DONE:
+        if self.look.code(is_strict=self.is_strict) is not ExitCode.DONE:
             return "unknown"
         return "partly known" if self.look.wrong.not_known else "well"
 
 
-def status_of_all(given: dict[str, Any]) -> NoReturn:
+def run_all_profiles(given: dict[str, Any]) -> NoReturn:
     """Check every profile with the options of `ktui status`, and exit the process.
 
     Options for a single cluster raise UsageError. Their environment variables are ignored.
     """
     context = click.get_current_context()
     for option in context.command.params:
-        if option.name in _SINGLE_CLUSTER_OPTIONS and is_typed(str(option.name)):
+        if option.name in _SINGLE_CLUSTER_OPTIONS and is_on_command_line(str(option.name)):
             raise click.UsageError(
                 f"{option.opts[-1]} applies to a single cluster and cannot be used with --all-profiles"
             )
@@ -126,7 +128,7 @@ def status_of_all(given: dict[str, Any]) -> NoReturn:
     start_log(given["log_file"], given["log_level"])
     config = read_config()
     profiles = (profile for profile in config.profiles.values() if profile.is_in_all_clusters)
-    clusters = [Asked(profile, is_strict=given["is_strict"]) for profile in profiles]
+    clusters = [ProfileStatus(profile, is_strict=given["is_strict"]) for profile in profiles]
     if not clusters:
         reason = (
             "every profile sets all_clusters = false"
@@ -137,7 +139,7 @@ def status_of_all(given: dict[str, Any]) -> NoReturn:
     run_command(partial(_report_all, clusters, given))
 
 
-async def _report_all(clusters: Sequence[Asked], given: dict[str, Any]) -> int:
+async def _report_all(clusters: Sequence[ProfileStatus], given: dict[str, Any]) -> int:
     """Check all clusters concurrently, print the results and return the exit code.
 
     With `--watch`, only the first output waits for the clusters to respond.
@@ -161,7 +163,7 @@ async def _report_all(clusters: Sequence[Asked], given: dict[str, Any]) -> int:
                         *[""] * bool(watch_s),
                     ]
                 )
-            if watch_s is None or not is_read():
+            if watch_s is None or not has_reader():
                 return _overall_exit_code(clusters, is_strict=given["is_strict"])
             await asyncio.sleep(watch_s)
     finally:
@@ -170,10 +172,12 @@ async def _report_all(clusters: Sequence[Asked], given: dict[str, Any]) -> int:
         await asyncio.wait(tasks, timeout=1.0)
 
 
-async def _check_profile(status: Asked, given: dict[str, Any]) -> None:
+async def _check_profile(status: ProfileStatus, given: dict[str, Any]) -> None:
     """Connect to a profile's cluster and check it, storing the results or the error in `status`."""
     try:
-        target = await daemon_thread.start(partial(unattended_target, status.profile), "open a profile")
+        target = await daemon_thread.start(
+            partial(unattended_connection_config, status.profile), "open a profile"
+        )
         if isinstance(target, Exception):
             raise target
         target, is_watching = replace(target, timeout_s=given["timeout_s"]), given["watch_s"] is not None
@@ -189,15 +193,15 @@ async def _check_profile(status: Asked, given: dict[str, Any]) -> None:
 
 
 async def _poll_cluster(
-    status: Asked, cluster: OpenCluster, groups_s: float | None, watch_s: float | None
+    status: ProfileStatus, cluster: OpenCluster, groups_s: float | None, watch_s: float | None
 ) -> None:
     """Check an open cluster once, or every `watch_s` seconds, and store each result in `status`."""
-    watch = ProblemWatch()
+    watch = ProblemDetector()
     watch.limits = cluster.target.limits
-    dated: Dated = {}
+    dated: ConnectorTimesCache = {}
     while True:
         try:
-            report = await look_at(cluster.target, cluster, watch, dated, groups_s)
+            report = await check_status(cluster.target, cluster, watch, dated, groups_s)
         except AdapterError as error:
             status.record_result(None, _failure_reason(error, cluster.target))
         else:
@@ -215,13 +219,13 @@ async def _poll_cluster(
 def _failure_reason(error: AdapterError, target: ConnectionConfig | None = None) -> str:
     """Return the message for a failed check, with advice or a note that an interactive login is required."""
     needs_person = target is not None and target.via is not None and target.via.needs_user_input
-    return NEEDS_LOGIN if needs_person or isinstance(error, NeedsLogin) else with_advice(error)
+    return NEEDS_LOGIN if needs_person or isinstance(error, PromptRequiredError) else with_advice(error)
 
 
-def _overall_exit_code(clusters: Sequence[Asked], *, is_strict: bool) -> Exit:
+def _overall_exit_code(clusters: Sequence[ProfileStatus], *, is_strict: bool) -> ExitCode:
     """Return the worst exit code of all clusters, or NO_CONNECTION if any cluster is unreachable."""
     codes = [status.look.code(is_strict=is_strict) for status in clusters if status.look is not None]
-    return worst_code(codes) if len(codes) == len(clusters) else Exit.NO_CONNECTION
+    return worst_code(codes) if len(codes) == len(clusters) else ExitCode.NO_CONNECTION
 
 
 def _broker_counts(snapshot: ClusterSnapshot) -> dict[str, int]:
@@ -232,7 +236,7 @@ def _broker_counts(snapshot: ClusterSnapshot) -> dict[str, int]:
     }
 
 
-def _profile_document(status: Asked) -> dict[str, Any]:
+def _profile_document(status: ProfileStatus) -> dict[str, Any]:
     """Return the JSON representation of one profile's status."""
     report, worst = status.look, status.worst
     return {
@@ -241,41 +245,45 @@ def _profile_document(status: Asked) -> dict[str, Any]:
         "worst": worst and problem_document(worst),
         "brokers": report and _broker_counts(report.snapshot),
         "controller": report and controller_document(report.snapshot),
-        "counts": report and counts(report.snapshot),
+        "counts": report and partition_counts(report.snapshot),
         "not_known": report and list(report.wrong.not_known),
         "age_s": None if status.seen_at is None else round(time.monotonic() - status.seen_at, 1),
         "error": status.error,
     }
 
 
-def _status_table_lines(clusters: Sequence[Asked], *, with_groups: bool) -> Iterator[str]:
+def _status_table_lines(clusters: Sequence[ProfileStatus], *, with_groups: bool) -> Iterator[str]:
     """Yield the table with one row per cluster, and a note if groups were not checked."""
     tones = [SEVERITY_TONE[worst.severity] if (worst := status.worst) else Tone.NORMAL for status in clusters]
     rows = list(map(_status_row, clusters))
-    yield from table_lines(_TITLES, rows, right=_TITLES[3:6], tones=tones, is_coloured=takes_colour())
+    yield from table_lines(_TITLES, rows, right=_TITLES[3:6], tones=tones, is_coloured=supports_colour())
     if not with_groups:
         yield "Not checked: groups (--groups)"
 
 
-def _status_row(status: Asked) -> tuple[str, ...]:
+def _status_row(status: ProfileStatus) -> tuple[str, ...]:
     """Return the table cells for one profile's status."""
     first = (safe(status.profile.name), safe(status.profile.environment or "-"), status.state)
     if status.look is None:
         return (*first, UNKNOWN, UNKNOWN, UNKNOWN, "", safe(status.error or ""))
     snapshot, problems, worst = status.look.snapshot, status.look.wrong, status.worst
-    summary = [] if worst is None else [": ".join(filter(None, (what(worst), effect_words(worst.effect))))]
+    summary = (
+        []
+        if worst is None
+        else [": ".join(filter(None, (problem_title(worst), describe_effect(worst.effect))))]
+    )
     summary += (
         [f"{counted(len(problems.counted_problems) - 1, 'more problem')}"]
         if len(problems.counted_problems) > 1
         else []
     )
-    summary += [f"unknown: {gaps(problems)}"] if problems.not_known else []
+    summary += [f"unknown: {format_unknown_areas(problems)}"] if problems.not_known else []
     no_controller = "none" if snapshot.has_no_controller else UNKNOWN
     return (
         *first,
         "{up}/{known}".format_map(_broker_counts(snapshot)),
         no_controller if snapshot.controller is None else str(snapshot.controller.id),
-        number(counts(snapshot)["partitions"]),
-        "" if worst is None else duration(worst, time.time()),
+        number(partition_counts(snapshot)["partitions"]),
+        "" if worst is None else problem_duration(worst, time.time()),
         "; ".join(summary),
     )

@@ -8,28 +8,28 @@ from typing import TYPE_CHECKING, Any
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connectors.causes import cause_of
-from ktui.adapters.connectors.clusters import ask_all, workers_of
+from ktui.adapters.connectors.causes import summarize_trace
+from ktui.adapters.connectors.clusters import create_workers, list_all_connectors
 from ktui.adapters.connectors.members import ConnectMembers
-from ktui.adapters.connectors.model import Connector, ConnectorsView, worst_first
-from ktui.adapters.connectors.status_log import with_states_since
+from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot, connector_sort_key
+from ktui.adapters.connectors.status_log import load_state_times
 from ktui.frozen import frozen
-from ktui.tui.cli.exits import Exit
+from ktui.tui.cli.exits import ExitCode
 from ktui.tui.text.connector_words import NO_CAUSE
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.connectors.lines import failures
+from ktui.tui.views.connectors.lines import connector_failures
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot
     from ktui.adapters.live.one_round import OpenCluster
 
-Dated = dict[str, tuple[Connector, Connector]]
+ConnectorTimesCache = dict[str, tuple[Connector, Connector]]
 """A cache by connector key of each connector as reported, and the same connector with the start times of its states.
 """
 
 
 @frozen
-class ConnectorsSeen:
+class ConnectorReport:
     """The connectors found by `ktui status`. `reason` explains why some or all of them are unknown."""
 
     connectors: tuple[Connector, ...] = ()
@@ -38,20 +38,22 @@ class ConnectorsSeen:
     @property
     def failed(self) -> list[Connector]:
         """Return the connectors that have failed, worst first."""
-        return sorted((connector for connector in self.connectors if connector.has_failed), key=worst_first)
+        return sorted(
+            (connector for connector in self.connectors if connector.has_failed), key=connector_sort_key
+        )
 
     @property
-    def view(self) -> ConnectorsView:
+    def view(self) -> ConnectorsSnapshot:
         """Return the connectors as a snapshot for problem detection."""
         is_known = self.reason is None or self.connectors
-        return ConnectorsView(self.connectors if is_known else None, self.reason)
+        return ConnectorsSnapshot(self.connectors if is_known else None, self.reason)
 
     @property
-    def verdict(self) -> Exit:
+    def verdict(self) -> ExitCode:
         """Return the exit code: UNHEALTHY if a connector has failed, NO_CONNECTION if any are unknown, or else DONE."""
         if self.failed:
-            return Exit.UNHEALTHY
-        return Exit.DONE if self.reason is None else Exit.NO_CONNECTION
+            return ExitCode.UNHEALTHY
+        return ExitCode.DONE if self.reason is None else ExitCode.NO_CONNECTION
 
     def lines(self) -> Iterator[str]:
         """Yield the Connectors section of the text output."""
@@ -61,8 +63,8 @@ class ConnectorsSeen:
         if self.reason is None or self.connectors:
             yield f"Connectors  {len(self.failed)} of {len(self.connectors)} failed"
         for connector in self.failed:
-            for component, trace in failures(connector):
-                cause = cause_of(trace) or NO_CAUSE
+            for component, trace in connector_failures(connector):
+                cause = summarize_trace(trace) or NO_CAUSE
                 yield f"  {safe(connector.key)}: {component} failed: {safe(cause)}"
 
     def document(self) -> dict[str, Any]:
@@ -75,7 +77,9 @@ class ConnectorsSeen:
                     "connect": connector.connect,
                     "state": connector.state,
                     "tasks": [task.id for task in connector.failed],
-                    "cause": next((cause_of(trace) for _, trace in failures(connector)), None),
+                    "cause": next(
+                        (summarize_trace(trace) for _, trace in connector_failures(connector)), None
+                    ),
                 }
                 for connector in self.failed
             ],
@@ -83,9 +87,12 @@ class ConnectorsSeen:
         }
 
 
-async def with_members(
-    seen: ConnectorsSeen, cluster: OpenCluster, snapshot: ClusterSnapshot, dated: Dated | None = None
-) -> ConnectorsSeen:
+async def add_cluster_details(
+    seen: ConnectorReport,
+    cluster: OpenCluster,
+    snapshot: ClusterSnapshot,
+    dated: ConnectorTimesCache | None = None,
+) -> ConnectorReport:
     """Return the report with departed workers marked and with the start time of each failure.
 
     Kafka Connect is slow to report departed workers itself. Finding a start time can read megabytes of a log,
@@ -100,7 +107,7 @@ async def with_members(
         if cache.get(connector.key, (None,))[0] == connector
     }
     new = [connector for connector in failed if connector.key not in known]
-    with_times = await with_states_since(cluster.pool, snapshot.topics, new)
+    with_times = await load_state_times(cluster.pool, snapshot.topics, new)
     known |= {connector.key: (connector, updated) for connector, updated in zip(new, with_times, strict=True)}
     cache.clear()
     cache |= known
@@ -110,10 +117,10 @@ async def with_members(
     return replace(seen, connectors=await members.mark_departed_workers(connectors))
 
 
-async def look_at_connectors(target: ConnectionConfig) -> ConnectorsSeen:
+async def fetch_connector_report(target: ConnectionConfig) -> ConnectorReport:
     """Fetch the connectors from all Connect workers. An error becomes the report's `reason`."""
     try:
-        result = await ask_all(workers_of(target))
-        return ConnectorsSeen(result.connectors, result.reason)
+        result = await list_all_connectors(create_workers(target))
+        return ConnectorReport(result.connectors, result.reason)
     except AdapterError as error:
-        return ConnectorsSeen(reason=str(error))
+        return ConnectorReport(reason=str(error))

@@ -8,17 +8,17 @@ import time
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.groups.judgement import has_stopped_unseen
+from ktui.adapters.groups.judgement import stopped_before_monitoring
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.one_look import GroupReader
-from ktui.adapters.groups.past.habits import MOST_STOPPED, HabitReader
-from ktui.adapters.groups.view import GroupsView
+from ktui.adapters.groups.past.habits import MAX_STOPPED_GROUPS, CommitPatternReader
+from ktui.adapters.groups.view import GroupsSnapshot
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot
     from ktui.adapters.live.one_round import OpenCluster
 
-USUAL_S: Final = 30.0
+DEFAULT_OBSERVATION_S: Final = 30.0
 """The default time to observe lagging groups. Less than 20 seconds is too short to judge them."""
 _LAST_ACTIVE_BUDGET_S: Final = 5.0
 """The maximum time spent looking up when stopped groups were last active."""
@@ -31,14 +31,14 @@ def _needs_observation(detail: GroupDetail) -> bool:
     return any(part.lag or part.status is LagStatus.BEYOND_END for part in detail.parts or ())
 
 
-async def look_at_groups(
-    cluster: OpenCluster, snapshot: ClusterSnapshot, seconds: float = USUAL_S
-) -> GroupsView:
+async def check_groups(
+    cluster: OpenCluster, snapshot: ClusterSnapshot, seconds: float = DEFAULT_OBSERVATION_S
+) -> GroupsSnapshot:
     """Read all consumer groups and return a snapshot for problem detection.
 
     This takes `seconds` if any group is lagging, and a few more to find when stopped groups were last active.
     """
-    habits = HabitReader(cluster.pool, lambda: snapshot)
+    habits = CommitPatternReader(cluster.pool, lambda: snapshot)
     reader = GroupReader(cluster.pool, snapshot, timeout_s=cluster.target.timeout_s, read_habits=habits)
     by_name = await reader.list_all()
     details = dict(await reader.details(list(by_name.values())))
@@ -46,11 +46,11 @@ async def look_at_groups(
     if lagging:
         details |= await reader.details(lagging, over_s=seconds)
     deadline = time.monotonic() + _LAST_ACTIVE_BUDGET_S
-    for detail in list(filter(has_stopped_unseen, details.values()))[:MOST_STOPPED]:
+    for detail in list(filter(stopped_before_monitoring, details.values()))[:MAX_STOPPED_GROUPS]:
         is_due = detail.stopped_at is None and time.monotonic() < deadline
         if is_due and (active := (await habits(detail.name)).last_active) is not None:
             details[detail.name] = replace(detail, stopped_at=active.at, assigned_topics=active.topics)
-    return GroupsView(
+    return GroupsSnapshot(
         is_listed=not reader.faults,
         listed=tuple(by_name.values()),
         by_name=by_name,

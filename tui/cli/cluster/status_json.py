@@ -8,20 +8,20 @@ from itertools import chain, islice
 from typing import Any
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
-from ktui.adapters.cluster.health import SEVERITY, PartitionClass
-from ktui.adapters.cluster.model import REASSIGNMENTS, Broker, ClusterSnapshot, Fault, QuorumReplica
+from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass
+from ktui.adapters.cluster.model import REASSIGNMENTS, Broker, ClusterSnapshot, QuorumReplica, ReadFailure
 from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.cluster.topics import Topic
-from ktui.tui.text.times import LATEST_S
+from ktui.tui.text.times import MAX_TIMESTAMP_S
 
 Json = dict[str, Any]
 
 
 def status_document(snapshot: ClusterSnapshot, *, limit: int | None) -> Json:
     """Return the JSON status of a cluster, listing at most `limit` unhealthy partitions, or all if it is None."""
-    problems = list(islice(worst_first(snapshot), limit))
+    problems = list(islice(unhealthy_partitions(snapshot), limit))
     return {
-        "taken_at": iso(snapshot.taken_at),
+        "taken_at": iso_timestamp(snapshot.taken_at),
         "complete": not snapshot.is_partial and snapshot.listener_fault is None,
         "cluster_id": snapshot.cluster_id,
         "mode": str(snapshot.mode),
@@ -31,20 +31,25 @@ def status_document(snapshot: ClusterSnapshot, *, limit: int | None) -> Json:
         "quorum": _quorum_document(snapshot),
         **_migration_fields(snapshot),
         "brokers": [_broker_document(broker, snapshot) for broker in snapshot.brokers],
-        "counts": counts(snapshot),
+        "counts": partition_counts(snapshot),
         "problems": [_partition_document(snapshot, *problem) for problem in problems],
-        "problems_total": problems_total(snapshot) if snapshot.knows_topics else None,
+        "problems_total": count_unhealthy_partitions(snapshot) if snapshot.knows_topics else None,
         "faults": [*_controller_faults(snapshot), *map(_fault_document, snapshot.faults)],
     }
 
 
-def fault_documents(faults: Iterable[Fault]) -> list[Json]:
+def fault_documents(faults: Iterable[ReadFailure]) -> list[Json]:
     """Return the JSON representation of read failures, in the format that all commands use."""
     return list(map(_fault_document, faults))
 
 
-def _fault_document(fault: Fault) -> Json:
-    return {"what": fault.what, "where": fault.where, "reason": fault.reason, "since": iso(fault.since)}
+def _fault_document(fault: ReadFailure) -> Json:
+    return {
+        "what": fault.what,
+        "where": fault.where,
+        "reason": fault.reason,
+        "since": iso_timestamp(fault.since),
+    }
 
 
 def _controller_faults(snapshot: ClusterSnapshot) -> list[Json]:
@@ -57,14 +62,14 @@ def _controller_faults(snapshot: ClusterSnapshot) -> list[Json]:
     return [{"what": "controller", "where": "cluster", "reason": reason, "since": None}]
 
 
-def iso(instant: float | None) -> str | None:
+def iso_timestamp(instant: float | None) -> str | None:
     """Format a Unix time as ISO 8601 in UTC with milliseconds, or return None if it is missing or out of range."""
-    if instant is None or instant > LATEST_S:
+    if instant is None or instant > MAX_TIMESTAMP_S:
         return None
     return datetime.fromtimestamp(instant, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
-def counts(snapshot: ClusterSnapshot) -> dict[str, int | None]:
+def partition_counts(snapshot: ClusterSnapshot) -> dict[str, int | None]:
     """Return the counts of topics and partitions. A count that could not be determined is None, never 0."""
     health = snapshot.topics.health
     knows_topics = snapshot.knows_topics
@@ -85,22 +90,22 @@ def counts(snapshot: ClusterSnapshot) -> dict[str, int | None]:
     return {name: count if is_known else None for name, (count, is_known) in candidates.items()}
 
 
-Problem = tuple[Topic, Partition, PartitionClass]
+ClassifiedPartition = tuple[Topic, Partition, PartitionClass]
 
 
-def problems_total(snapshot: ClusterSnapshot) -> int:
+def count_unhealthy_partitions(snapshot: ClusterSnapshot) -> int:
     """Return the number of partitions whose class is not OK."""
     return snapshot.topics.health.troubled
 
 
-def worst_first(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+def unhealthy_partitions(snapshot: ClusterSnapshot) -> Iterator[ClassifiedPartition]:
     """Yield every partition that is not OK, ordered by severity, then by topic and index."""
     return chain.from_iterable(
-        _partitions_in_class(snapshot, partition_class) for partition_class in SEVERITY
+        _partitions_in_class(snapshot, partition_class) for partition_class in CLASSES_WORST_FIRST
     )
 
 
-def _partitions_in_class(snapshot: ClusterSnapshot, wanted: PartitionClass) -> Iterator[Problem]:
+def _partitions_in_class(snapshot: ClusterSnapshot, wanted: PartitionClass) -> Iterator[ClassifiedPartition]:
     """Yield the partitions of one health class.
 
     An incident can affect 100,000 partitions, so only chunks and topics that contain the class are scanned.
@@ -125,7 +130,7 @@ def _partition_document(
         "replicas": list(partition.replicas),
         "isr": list(partition.isr),
         "min_isr": topic.settings.min_isr,
-        "since": iso(snapshot.problem_since.get((topic.name, partition.index))),
+        "since": iso_timestamp(snapshot.problem_since.get((topic.name, partition.index))),
     }
 
 
@@ -166,7 +171,7 @@ def _migration_fields(snapshot: ClusterSnapshot) -> Json:
             "controller_id": migration.controller_id,
             "controller_epoch": migration.controller_epoch,
             "copied_offset": migration.copied_offset,
-            "copied_at": iso(migration.copied_at),
+            "copied_at": iso_timestamp(migration.copied_at),
             "zookeeper_brokers": list(migration.zookeeper_brokers),
         }
     }

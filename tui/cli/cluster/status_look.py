@@ -7,47 +7,51 @@ import time
 from collections.abc import Collection
 from typing import TYPE_CHECKING, NamedTuple
 
-from ktui.tui.cli.exits import Exit
+from ktui.tui.cli.exits import ExitCode
 
 if TYPE_CHECKING:
     from ktui.adapters.client.connections.config import ConnectionConfig
     from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.adapters.groups.view import GroupsView
+    from ktui.adapters.groups.view import GroupsSnapshot
     from ktui.adapters.live.one_round import OpenCluster
-    from ktui.adapters.live.problems import ProblemWatch
-    from ktui.adapters.problems.book import ProblemsView
+    from ktui.adapters.live.problems import ProblemDetector
+    from ktui.adapters.problems.book import ProblemsSnapshot
     from ktui.adapters.problems.model import Problem
-    from ktui.tui.cli.cluster.status_connectors import ConnectorsSeen, Dated
+    from ktui.tui.cli.cluster.status_connectors import ConnectorReport, ConnectorTimesCache
 
 
-class Look(NamedTuple):
+class StatusReport(NamedTuple):
     """The result of one health check of a cluster."""
 
     snapshot: ClusterSnapshot
-    connectors: ConnectorsSeen | None
-    groups: GroupsView
-    wrong: ProblemsView
+    connectors: ConnectorReport | None
+    groups: GroupsSnapshot
+    wrong: ProblemsSnapshot
     """The problems that the check found."""
 
-    def code(self, *, is_strict: bool) -> Exit:
+    def code(self, *, is_strict: bool) -> ExitCode:
         """Return the exit code for this report. With `is_strict`, any critical problem counts as unhealthy."""
         if unreachable_listeners(self.wrong) is not None:
-            return Exit.NO_CONNECTION
-        codes = {verdict(self.snapshot, self.wrong)}
+            return ExitCode.NO_CONNECTION
+        codes = {health_exit_code(self.snapshot, self.wrong)}
         if self.connectors is not None and self.connectors.reason is not None:
-            codes.add(Exit.NO_CONNECTION)
+            codes.add(ExitCode.NO_CONNECTION)
         return worst_code(codes | ({_strict_exit_code(self.wrong, self.groups)} if is_strict else set()))
 
 
-async def look_at(
-    target: ConnectionConfig, cluster: OpenCluster, watch: ProblemWatch, dated: Dated, groups_s: float | None
-) -> Look:
+async def check_status(
+    target: ConnectionConfig,
+    cluster: OpenCluster,
+    watch: ProblemDetector,
+    dated: ConnectorTimesCache,
+    groups_s: float | None,
+) -> StatusReport:
     """Check the cluster, its connectors and optionally its groups, and return the report.
 
     `watch` and `dated` carry state from one check to the next. Raises the same errors as
     `OpenCluster.snapshot`.
     """
-    from ktui.adapters.connectors.model import NOT_ASKED
+    from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED
     from ktui.adapters.groups.view import EMPTY_GROUPS
 
     connectors_task = None if not target.connect else asyncio.create_task(_fetch_connectors(target))
@@ -59,37 +63,37 @@ async def look_at(
         if connectors_task is None
         else await _add_cluster_details(await connectors_task, cluster, snapshot, dated)
     )
-    connectors = NOT_ASKED if connector_report is None else connector_report.view
+    connectors = CONNECT_NOT_CONFIGURED if connector_report is None else connector_report.view
     groups = EMPTY_GROUPS if groups_s is None else await _check_groups(cluster, snapshot, groups_s)
-    return Look(
+    return StatusReport(
         snapshot, connector_report, groups, watch.check(snapshot, groups, connectors, now=time.time())
     )
 
 
-async def _fetch_connectors(target: ConnectionConfig) -> ConnectorsSeen:
+async def _fetch_connectors(target: ConnectionConfig) -> ConnectorReport:
     """Fetch the connector report, importing the connector code only when it is needed."""
-    from ktui.tui.cli.cluster.status_connectors import look_at_connectors
+    from ktui.tui.cli.cluster.status_connectors import fetch_connector_report
 
-    return await look_at_connectors(target)
+    return await fetch_connector_report(target)
 
 
-async def _check_groups(cluster: OpenCluster, snapshot: ClusterSnapshot, seconds: float) -> GroupsView:
+async def _check_groups(cluster: OpenCluster, snapshot: ClusterSnapshot, seconds: float) -> GroupsSnapshot:
     """Check the consumer groups, importing the group code only when it is needed."""
-    from ktui.tui.cli.cluster.status_groups import look_at_groups
+    from ktui.tui.cli.cluster.status_groups import check_groups
 
-    return await look_at_groups(cluster, snapshot, seconds)
+    return await check_groups(cluster, snapshot, seconds)
 
 
 async def _add_cluster_details(
-    report: ConnectorsSeen, cluster: OpenCluster, snapshot: ClusterSnapshot, dated: Dated
-) -> ConnectorsSeen:
+    report: ConnectorReport, cluster: OpenCluster, snapshot: ClusterSnapshot, dated: ConnectorTimesCache
+) -> ConnectorReport:
     """Add departed workers and failure times to the connector report, importing that code only when it is needed."""
-    from ktui.tui.cli.cluster.status_connectors import with_members
+    from ktui.tui.cli.cluster.status_connectors import add_cluster_details
 
-    return await with_members(report, cluster, snapshot, dated)
+    return await add_cluster_details(report, cluster, snapshot, dated)
 
 
-def _strict_exit_code(problems: ProblemsView, groups: GroupsView) -> Exit:
+def _strict_exit_code(problems: ProblemsSnapshot, groups: GroupsSnapshot) -> ExitCode:
     """Return the exit code for `--strict`: UNHEALTHY for any critical problem.
 
     If a broker does not respond, its groups may be stuck, so the code is NO_CONNECTION. Missing permission to
@@ -98,50 +102,54 @@ def _strict_exit_code(problems: ProblemsView, groups: GroupsView) -> Exit:
     from ktui.adapters.groups.jobs import JobKind
 
     if problems.has_red:
-        return Exit.UNHEALTHY
+        return ExitCode.UNHEALTHY
     unanswered = frozenset(JobKind)
-    return Exit.NO_CONNECTION if any(fault.what in unanswered for fault in groups.faults) else Exit.DONE
+    return (
+        ExitCode.NO_CONNECTION if any(fault.what in unanswered for fault in groups.faults) else ExitCode.DONE
+    )
 
 
-def worst_code(codes: Collection[Exit]) -> Exit:
+def worst_code(codes: Collection[ExitCode]) -> ExitCode:
     """Return the most serious exit code. A cluster that is known to be unhealthy outranks an unknown state."""
-    return Exit.UNHEALTHY if Exit.UNHEALTHY in codes else max(codes)
+    return ExitCode.UNHEALTHY if ExitCode.UNHEALTHY in codes else max(codes)
 
 
-def verdict(snapshot: ClusterSnapshot, wrong: ProblemsView | None = None) -> Exit:
+def health_exit_code(snapshot: ClusterSnapshot, wrong: ProblemsSnapshot | None = None) -> ExitCode:
     """Return the exit code without `--strict`. An incomplete snapshot can only prove that the cluster is unhealthy.
 
     `wrong` is the list of problems that is printed, so problems that the profile ignores do not count.
     """
-    from ktui.adapters.live.problems import ProblemWatch
-    from ktui.adapters.problems.model import Kind
+    from ktui.adapters.live.problems import ProblemDetector
+    from ktui.adapters.problems.model import ProblemKind
 
     if wrong is None:
-        wrong = ProblemWatch().check(snapshot, now=snapshot.taken_at)
-    if unreachable_listeners(wrong) is not None or wrong.of(Kind.CLUSTER_MISMATCH):
-        return Exit.NO_CONNECTION
+        wrong = ProblemDetector().check(snapshot, now=snapshot.taken_at)
+    if unreachable_listeners(wrong) is not None or wrong.of(ProblemKind.CLUSTER_MISMATCH):
+        return ExitCode.NO_CONNECTION
     if any(map(_fails_health_check, wrong.problems)) or _is_controller_unreported(snapshot):
-        return Exit.UNHEALTHY
-    return Exit.NO_CONNECTION if snapshot.is_partial or snapshot.is_unanswered else Exit.DONE
+        return ExitCode.UNHEALTHY
+    return ExitCode.NO_CONNECTION if snapshot.is_partial or snapshot.is_unanswered else ExitCode.DONE
 
 
-def unreachable_listeners(wrong: ProblemsView) -> Problem | None:
+def unreachable_listeners(wrong: ProblemsSnapshot) -> Problem | None:
     """Return the problem raised when no broker is reachable at its advertised address, or None if it is absent."""
-    from ktui.adapters.problems.model import Act
+    from ktui.adapters.problems.model import SuggestedAction
 
-    return next((problem for problem in wrong.problems if problem.next is Act.CHECK_LISTENERS), None)
+    return next(
+        (problem for problem in wrong.problems if problem.next is SuggestedAction.CHECK_LISTENERS), None
+    )
 
 
 def _fails_health_check(problem: Problem) -> bool:
     """Return whether the problem has a documented exit code of 1. A missing broker without replicas is only a note."""
-    from ktui.adapters.problems.model import Kind
+    from ktui.adapters.problems.model import ProblemKind
 
     fatal = (
-        Kind.CLUSTER_UNREACHABLE,
-        Kind.NO_CONTROLLER,
-        Kind.BROKER_MISSING,
-        Kind.CONNECTOR_FAILED,
-        Kind.TASK_FAILED,
+        ProblemKind.CLUSTER_UNREACHABLE,
+        ProblemKind.NO_CONTROLLER,
+        ProblemKind.BROKER_MISSING,
+        ProblemKind.CONNECTOR_FAILED,
+        ProblemKind.TASK_FAILED,
     )
     stops_clients = problem.effect.offline > 0 or problem.effect.refuse_writes > 0
     return problem.affects_health and (problem.kind in fatal or stops_clients)

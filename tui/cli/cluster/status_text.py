@@ -13,13 +13,18 @@ from ktui.adapters.cluster.model import (
     Broker,
     BrokerState,
     ClusterSnapshot,
-    Fault,
     Mode,
+    ReadFailure,
 )
-from ktui.tui.cli.cluster.status_json import Problem, counts, problems_total, worst_first
-from ktui.tui.text.migration import copied_words, sides_words
+from ktui.tui.cli.cluster.status_json import (
+    ClassifiedPartition,
+    count_unhealthy_partitions,
+    partition_counts,
+    unhealthy_partitions,
+)
+from ktui.tui.text.migration import describe_broker_modes, dual_write_status
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.sources import told_by
+from ktui.tui.text.sources import describe_metadata_source
 
 _MODES = {
     Mode.KRAFT: "KRaft",
@@ -57,7 +62,7 @@ def status_lines(snapshot: ClusterSnapshot, *, limit: int | None, is_replay: boo
     ]
 
 
-def _fault_section(title: str, faults: Sequence[Fault]) -> list[str]:
+def _fault_section(title: str, faults: Sequence[ReadFailure]) -> list[str]:
     """Return a titled section that lists the faults, or no lines if there are none."""
     lines = [f"  {safe(fault.what)} ({safe(fault.where)}): {safe(fault.reason)}" for fault in faults]
     return ["", title, *lines] if lines else []
@@ -67,7 +72,7 @@ def _cluster_lines(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[st
     """Yield the lines for the cluster ID, data source, controller, quorum and migration."""
     version = f", metadata version {snapshot.metadata_version}" if snapshot.metadata_version else ""
     yield f"Cluster     {safe(snapshot.cluster_id or '?')}  {_MODES[snapshot.mode]}{version}"
-    source = told_by(snapshot, is_replay=is_replay)
+    source = describe_metadata_source(snapshot, is_replay=is_replay)
     if source is not None:
         yield f"Source      {source}"
     controller = snapshot.controller
@@ -85,9 +90,9 @@ def _cluster_lines(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[st
         )
         yield f"Quorum      {voters}"
     if snapshot.migration is not None:
-        copied, _ = copied_words(snapshot, snapshot.taken_at)
+        copied, _ = dual_write_status(snapshot, snapshot.taken_at)
         yield f"Migration   KRaft is in control (dual-write mode); {copied}"
-        yield f"            {sides_words(snapshot, snapshot.migration)}"
+        yield f"            {describe_broker_modes(snapshot, snapshot.migration)}"
 
 
 def _broker_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
@@ -137,21 +142,21 @@ def _partition_count_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
         "  offline {offline}  under min ISR {under_min_isr}  at min ISR {at_min_isr}"
         "  under-replicated {under_replicated}  non-preferred leader {not_preferred_leader}"
         "  reassigning {moving}"
-    ).format_map({name: _format_count(count) for name, count in counts(snapshot).items()})
+    ).format_map({name: _format_count(count) for name, count in partition_counts(snapshot).items()})
 
 
 def _unhealthy_partition_lines(snapshot: ClusterSnapshot, limit: int | None) -> Iterator[str]:
     """Yield a section with the `limit` worst unhealthy partitions, or nothing if there are none."""
-    total = problems_total(snapshot)
+    total = count_unhealthy_partitions(snapshot)
     if not total:
         return
-    shown = list(islice(worst_first(snapshot), limit))
+    shown = list(islice(unhealthy_partitions(snapshot), limit))
     yield ""
     yield f"Problems    {total}" + (f", showing the worst {len(shown)}" if len(shown) < total else "")
     yield from (_format_partition(problem) for problem in shown)
 
 
-def _format_partition(problem: Problem) -> str:
+def _format_partition(problem: ClassifiedPartition) -> str:
     """Format an unhealthy partition with its leader, replicas, ISR and min ISR."""
     topic, partition, partition_class = problem
     leader = partition.leader if partition.leader >= 0 else "none"

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
-from ktui.adapters.problems.book import ProblemsView
-from ktui.adapters.problems.model import Act, Problem
+from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.problems.model import Problem, SuggestedAction
 from ktui.tui.cli.cluster.status_look import unreachable_listeners
-from ktui.tui.cli.colour import takes_colour, toned
+from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.problems.document import problem_document
-from ktui.tui.problems.words import SEVERITY_TONE, effect_words, shell_step, what
+from ktui.tui.problems.words import SEVERITY_TONE, describe_effect, problem_title, shell_step
 from ktui.tui.text.formats import age, counted
 from ktui.tui.text.sanitise import safe
 
@@ -19,7 +19,7 @@ _AREA_LABELS: Final = {"groups": "groups (--groups)", "connectors": "connectors 
 _TITLES: Final = ("", "PROBLEM", "DURATION", "IMPACT", "NEXT")
 
 
-def wrong_document(view: ProblemsView, not_looked_at: Sequence[str]) -> dict[str, Any]:
+def problems_document(view: ProblemsSnapshot, not_looked_at: Sequence[str]) -> dict[str, Any]:
     """Return the JSON fields that list the problems and the areas that were not checked.
 
     `not_known` lists the areas whose check failed, so that an empty problem list is not mistaken for a healthy
@@ -32,8 +32,8 @@ def wrong_document(view: ProblemsView, not_looked_at: Sequence[str]) -> dict[str
     }
 
 
-def wrong_lines(
-    view: ProblemsView,
+def problem_list_lines(
+    view: ProblemsSnapshot,
     now: float,
     *,
     limit: int | None,
@@ -46,10 +46,10 @@ def wrong_lines(
     if shown:
         title, *rows = table_lines(_TITLES, [_problem_row(problem, now) for problem in shown])
         yield f"  {title}"
-        is_coloured = takes_colour()
+        is_coloured = supports_colour()
         for problem, row in zip(shown, rows, strict=True):
             severity = str(problem.severity)
-            yield f"  {toned(severity, SEVERITY_TONE[problem.severity], is_coloured=is_coloured)}{row[len(severity) :]}"
+            yield f"  {colourise(severity, SEVERITY_TONE[problem.severity], is_coloured=is_coloured)}{row[len(severity) :]}"
     if len(shown) < len(view.problems):
         yield f"  and {len(view.problems) - len(shown)} more (use --all to list them)"
     if not_looked_at:
@@ -57,7 +57,7 @@ def wrong_lines(
     yield ""
 
 
-def _headline(view: ProblemsView, unchecked: Sequence[str], *, passes: bool) -> str:
+def _headline(view: ProblemsSnapshot, unchecked: Sequence[str], *, passes: bool) -> str:
     """Return the first line of the output, which summarises the problems and the areas that are unknown."""
     if (unreachable := unreachable_listeners(view)) is not None:
         return f"Cluster unreachable: {safe(unreachable.reason or '')}"
@@ -73,20 +73,20 @@ def _headline(view: ProblemsView, unchecked: Sequence[str], *, passes: bool) -> 
 
 def _problem_row(problem: Problem, now: float) -> tuple[str, ...]:
     """Return the table cells for a problem. A problem that another one explains is indented below it."""
-    impact = effect_words(problem.effect)
+    impact = describe_effect(problem.effect)
     reason = "" if problem.reason is None else safe(problem.reason)
-    if problem.next is Act.CHECK_LISTENERS:  # The headline has the reason.
+    if problem.next is SuggestedAction.CHECK_LISTENERS:  # The headline has the reason.
         reason = "clients on this machine cannot produce or consume"
     return (
         str(problem.severity),
-        f"{'' if problem.explained_by is None else '  '}{what(problem)}",
-        duration(problem, now),
+        f"{'' if problem.explained_by is None else '  '}{problem_title(problem)}",
+        problem_duration(problem, now),
         f"{impact} ({reason})" if impact and reason else impact or reason,
         safe(shell_step(problem)),
     )
 
 
-def duration(problem: Problem, now: float) -> str:
+def problem_duration(problem: Problem, now: float) -> str:
     """Format how long a problem has lasted, or return an empty string if that is unknown."""
     seconds = now - (problem.since or now)
     if problem.is_at_least:

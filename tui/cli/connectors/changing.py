@@ -10,32 +10,36 @@ from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.operations.create_connector import CreateConnector
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import Fault
-from ktui.adapters.common.errors import AdapterError, NothingToDo, RequestError
-from ktui.adapters.connectors.clusters import worker_for_new, worker_with, workers_of
-from ktui.adapters.connectors.worker import NOT_FOUND, Worker
-from ktui.tui.cli.changes.change_command import CONFIRMED, values_given
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.errors import AdapterError, NothingToDoError, RequestError
+from ktui.adapters.connectors.clusters import choose_worker_for_create, create_workers, find_connector_worker
+from ktui.adapters.connectors.worker import NOT_FOUND, ConnectWorker
+from ktui.tui.cli.changes.change_command import CONFIRMED, parse_field_values
 from ktui.tui.cli.changes.change_service import change_service
 from ktui.tui.cli.cluster.status_json import fault_documents
 from ktui.tui.cli.connect_option import with_connect
-from ktui.tui.cli.connectors.reading import summary
-from ktui.tui.cli.exits import Exit, complain, note, run_command
+from ktui.tui.cli.connectors.reading import connector_summary
+from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.cli.printing import print_json
 
 
-def change_as_given(operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
+def handle_connector_change(
+    operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]
+) -> None:
     """Run a connector change command with the parsed options, and exit the process.
 
     The options are validated before any worker is queried for the connector.
     """
-    workers = workers_of(with_connect(target, given["connect"]))
+    workers = create_workers(with_connect(target, given["connect"]))
     is_new = operation.change is CreateConnector
-    change = operation.build_change({**values_given(operation, given), "worker": workers[0]})
+    change = operation.build_change({**parse_field_values(operation, given), "worker": workers[0]})
     name, confirmed = change.connector, given.get(CONFIRMED)
 
     async def run() -> int:
         """Find the worker that is responsible for the connector, and apply the change there."""
-        worker = await (worker_for_new(workers) if is_new else worker_with(workers, name, note))
+        worker = await (
+            choose_worker_for_create(workers) if is_new else find_connector_worker(workers, name, print_note)
+        )
         change_on_worker = replace(change, worker=worker)
         return await change_connector(
             target, worker, name, change_on_worker, confirmed=confirmed, as_json=given["as_json"]
@@ -46,7 +50,7 @@ def change_as_given(operation: Operation[Any], target: ConnectionConfig, given: 
 
 async def change_connector(
     target: ConnectionConfig,
-    worker: Worker,
+    worker: ConnectWorker,
     name: str,
     change: Change,
     *,
@@ -60,15 +64,15 @@ async def change_connector(
     if not as_json:
         return await change_service(target, change, worker=worker, confirmed=confirmed)
     try:
-        code = await change_service(target, change, worker=worker, confirmed=confirmed, tells=complain)
-    except NothingToDo as nothing:
-        complain(str(nothing))
-        code = Exit.DONE
+        code = await change_service(target, change, worker=worker, confirmed=confirmed, tells=print_error)
+    except NothingToDoError as nothing:
+        print_error(str(nothing))
+        code = ExitCode.DONE
     documents, faults = [], []
     try:
-        documents.append(summary(await worker.connector(name), {}))
+        documents.append(connector_summary(await worker.connector(name), {}))
     except AdapterError as error:
         if not isinstance(error, RequestError) or error.code != NOT_FOUND:
-            faults.append(Fault("connectors", worker.url, str(error), time.time()))
+            faults.append(ReadFailure("connectors", worker.url, str(error), time.time()))
     print_json({"connectors": documents, "faults": fault_documents(faults)})
     return code

@@ -67,10 +67,10 @@ def validate_connector(
     FILE is in Kafka Connect's JSON format or in properties format. If the Connect worker rejects the config, the
     errors are listed and the exit code is 1.
     """
-    from ktui.tui.cli.connectors.configuring import validate
+    from ktui.tui.cli.connectors.configuring import validate_config_file
 
     target = with_connect(target, connect)
-    run_command(lambda: validate(target, name, file, as_json=as_json))
+    run_command(lambda: validate_config_file(target, name, file, as_json=as_json))
 
 
 @connector.command("offsets")
@@ -96,9 +96,9 @@ class _ConnectorChangeCommand(ChangeCommand):
 
     def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
         """Apply the change through the connector's worker."""
-        from ktui.tui.cli.connectors.changing import change_as_given
+        from ktui.tui.cli.connectors.changing import handle_connector_change
 
-        change_as_given(operation, target, given)
+        handle_connector_change(operation, target, given)
 
 
 def _add_change_command(name: str, operation: str, text: str) -> click.Command:

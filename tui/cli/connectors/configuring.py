@@ -4,21 +4,21 @@ from __future__ import annotations
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import RequestError
-from ktui.adapters.connectors.clusters import worker_for_new, worker_with, workers_of
+from ktui.adapters.connectors.clusters import choose_worker_for_create, create_workers, find_connector_worker
 from ktui.adapters.connectors.config_file import read_config
-from ktui.adapters.connectors.configuration import Configuration, Values
-from ktui.adapters.connectors.offsets import shown
-from ktui.adapters.connectors.worker import NOT_FOUND, Worker
-from ktui.tui.cli.exits import Exit, complain, note
+from ktui.adapters.connectors.configuration import ConfigSecrets, ConnectorConfig
+from ktui.adapters.connectors.offsets import masked_offsets_document
+from ktui.adapters.connectors.worker import NOT_FOUND, ConnectWorker
+from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.sanitise import safe
 
 
-async def validate(target: ConnectionConfig, name: str, file: str, *, as_json: bool) -> int:
+async def validate_config_file(target: ConnectionConfig, name: str, file: str, *, as_json: bool) -> int:
     """Have a worker validate a connector config file, print the errors and return the exit code."""
     values = read_config(file)
-    worker = await worker_for_new(workers_of(target))
+    worker = await choose_worker_for_create(create_workers(target))
     known = await _current_configuration(worker, name, values)
     invalid = [
         setting
@@ -32,10 +32,10 @@ async def validate(target: ConnectionConfig, name: str, file: str, *, as_json: b
         print_lines(safe(f"{setting.name}: {setting.complaint}") for setting in invalid)
     else:
         print_lines((safe(f"{file} is a valid config for {name} (validated by {worker.url})."),))
-    return Exit.REFUSED if invalid else Exit.DONE
+    return ExitCode.REFUSED if invalid else ExitCode.DONE
 
 
-async def _current_configuration(worker: Worker, name: str, values: Values) -> Configuration:
+async def _current_configuration(worker: ConnectWorker, name: str, values: ConfigSecrets) -> ConnectorConfig:
     """Return the connector's current config, or the config that the worker declares for `values` if it does not
     exist.
 
@@ -51,14 +51,14 @@ async def _current_configuration(worker: Worker, name: str, values: Values) -> C
 
 async def show_offsets(target: ConnectionConfig, name: str, *, as_json: bool) -> int:
     """Fetch and print a connector's offsets."""
-    worker = await worker_with(workers_of(target), name, note)
+    worker = await find_connector_worker(create_workers(target), name, print_note)
     offsets = await worker.offsets(name)
     if as_json:
-        print_json(shown(offsets))
-        return Exit.DONE
+        print_json(masked_offsets_document(offsets))
+        return ExitCode.DONE
     if not offsets:
-        complain(f"{safe(name)} has no offsets yet.")
-        return Exit.DONE
+        print_error(f"{safe(name)} has no offsets yet.")
+        return ExitCode.DONE
     rows = [(safe(offset.partition_text), safe(offset.offset_text)) for offset in offsets]
     print_lines(table_lines(("PARTITION", "OFFSET"), rows))
-    return Exit.DONE
+    return ExitCode.DONE

@@ -8,27 +8,27 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connectors.causes import cause_of
-from ktui.adapters.connectors.clusters import ask_all, worker_with, workers_of
+from ktui.adapters.connectors.causes import summarize_trace
+from ktui.adapters.connectors.clusters import create_workers, find_connector_worker, list_all_connectors
 from ktui.adapters.connectors.members import ConnectMembers
 from ktui.adapters.connectors.model import Connector
-from ktui.adapters.connectors.status_log import with_states_since
+from ktui.adapters.connectors.status_log import load_state_times
 from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.groups.one_look import GroupReader
-from ktui.adapters.live.one_round import open_cluster, with_topics
-from ktui.tui.cells.lag_cells import NONE, behind_cell, lag_cell
-from ktui.tui.cli.cluster.status_json import fault_documents, iso
-from ktui.tui.cli.colour import takes_colour
-from ktui.tui.cli.exits import Exit, complain, note
+from ktui.adapters.live.one_round import open_cluster, require_topics
+from ktui.tui.cells.lag_cells import NONE, lag_cell, time_lag_cell
+from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
+from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.options import has_address
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors import lines as connector_lines
-from ktui.tui.views.connectors.order import by_trouble
+from ktui.tui.views.connectors.order import connector_severity_key
 from ktui.widgets.text.cells import Line, plain
 
 Lags = Mapping[str, GroupDetail]
@@ -36,39 +36,41 @@ Lags = Mapping[str, GroupDetail]
 
 async def list_connectors(target: ConnectionConfig, *, as_json: bool) -> int:
     """Print all connectors, worst first. Returns NO_CONNECTION if any worker did not respond."""
-    workers = workers_of(target)
-    result = await ask_all(workers)
+    workers = create_workers(target)
+    result = await list_all_connectors(workers)
     lags, connectors = await _add_cluster_details(target, result.connectors)
     connectors = sorted(
-        connectors, key=lambda connector: by_trouble(connector, lags.get(connector.group or ""))
+        connectors, key=lambda connector: connector_severity_key(connector, lags.get(connector.group or ""))
     )
     if as_json:
-        faults = [Fault("connectors", worker.url, str(error), time.time()) for worker, error in result.silent]
-        documents = [summary(connector, lags) for connector in connectors]
+        faults = [
+            ReadFailure("connectors", worker.url, str(error), time.time()) for worker, error in result.silent
+        ]
+        documents = [connector_summary(connector, lags) for connector in connectors]
         print_json({"connectors": documents, "faults": fault_documents(faults)})
     else:
         _print_table(connectors, lags, names_connect=len(workers) > 1)
     for _, error in result.silent:
-        complain(f"note: {safe(str(error))}")
+        print_error(f"note: {safe(str(error))}")
     if not connectors and not as_json:
-        complain(f"No connectors found at {safe(' or '.join(worker.url for worker in workers))}.")
-    return Exit.NO_CONNECTION if result.silent else Exit.DONE
+        print_error(f"No connectors found at {safe(' or '.join(worker.url for worker in workers))}.")
+    return ExitCode.NO_CONNECTION if result.silent else ExitCode.DONE
 
 
 async def describe_connector(target: ConnectionConfig, name: str, *, as_json: bool) -> int:
     """Print a connector's tasks, config and stack traces."""
-    worker = await worker_with(workers_of(target), name, note)
+    worker = await find_connector_worker(create_workers(target), name, print_note)
     lags, (connector,) = await _add_cluster_details(target, [await worker.connector(name)])
     if as_json:
-        print_json({"connectors": [description(connector, lags)]})
-        return Exit.DONE
+        print_json({"connectors": [connector_description(connector, lags)]})
+        return ExitCode.DONE
     lines: Iterable[Line] = (
-        *connector_lines.detail_lines(connector, lambda at: iso(at) or ""),
+        *connector_lines.detail_lines(connector, lambda at: iso_timestamp(at) or ""),
         *connector_lines.config_lines(connector),
         *connector_lines.trace_lines(connector),
     )
     print_lines([safe(connector.name), *(plain(line) for line in lines)])
-    return Exit.DONE
+    return ExitCode.DONE
 
 
 async def _add_cluster_details(
@@ -84,20 +86,20 @@ async def _add_cluster_details(
     group_names = {connector.group for connector in connectors}
     try:
         async with open_cluster(target) as cluster:
-            snapshot = with_topics(await cluster.snapshot())
+            snapshot = require_topics(await cluster.snapshot())
             reader = GroupReader(cluster.pool, snapshot, timeout_s=target.timeout_s)
             listed = [group for name, group in (await reader.list_all()).items() if name in group_names]
             lags, with_times = await asyncio.gather(
-                reader.details(listed), with_states_since(cluster.pool, snapshot.topics, connectors)
+                reader.details(listed), load_state_times(cluster.pool, snapshot.topics, connectors)
             )
             members = ConnectMembers(cluster.pool, lambda: snapshot)
             return lags, await members.mark_departed_workers(with_times)
     except AdapterError as error:
-        complain(f"note: the lag is unknown: {safe(str(error))}")
+        print_error(f"note: the lag is unknown: {safe(str(error))}")
         return {}, connectors
 
 
-def summary(connector: Connector, lags: Lags) -> dict[str, Any]:
+def connector_summary(connector: Connector, lags: Lags) -> dict[str, Any]:
     """Return the JSON summary of a connector.
 
     `state` is Kafka Connect's state for the connector itself. `lag` and `behind_s` are null if they are
@@ -117,7 +119,7 @@ def summary(connector: Connector, lags: Lags) -> dict[str, Any]:
         "lag": lag.lag if lag is not None and _has_committed(lag) else None,
         "behind_s": None if lag is None or lag.behind_s is None else round(lag.behind_s, 3),
         "topics": list(connector.topics),
-        "since": iso(connector.worst_since),
+        "since": iso_timestamp(connector.worst_since),
     }
 
 
@@ -126,20 +128,20 @@ def _has_committed(detail: GroupDetail) -> bool:
     return any(part.committed is not None for part in detail.parts or ())
 
 
-def description(connector: Connector, lags: Lags) -> dict[str, Any]:
+def connector_description(connector: Connector, lags: Lags) -> dict[str, Any]:
     """Return the full JSON description of a connector: its summary with its tasks, errors and config."""
-    return summary(connector, lags) | {
+    return connector_summary(connector, lags) | {
         "worker": connector.worker,
-        "cause": cause_of(connector.trace),
+        "cause": summarize_trace(connector.trace),
         "trace": connector.trace,
         "tasks": [
             {
                 "id": task.id,
                 "state": task.state,
                 "worker": task.worker,
-                "cause": cause_of(task.trace),
+                "cause": summarize_trace(task.trace),
                 "trace": task.trace,
-                "since": iso(task.since),
+                "since": iso_timestamp(task.since),
             }
             for task in connector.tasks
         ],
@@ -171,18 +173,18 @@ def _print_table(connectors: Sequence[Connector], lags: Lags, *, names_connect: 
             safe(connector.worker),
             connector_lines.topics_text(connector),
             *(lag_texts(lags.get(connector.group or "")) if lags else ()),
-            *((iso(connector.worst_since) or UNKNOWN,) if has_times else ()),
+            *((iso_timestamp(connector.worst_since) or UNKNOWN,) if has_times else ()),
             state.text,
         )
         for connector, state in zip(connectors, states, strict=True)
     ]
     tones = [state.tone for state in states]
     print_lines(
-        table_lines(titles, table, right=("LAG", "TIME LAG"), tones=tones, is_coloured=takes_colour())
+        table_lines(titles, table, right=("LAG", "TIME LAG"), tones=tones, is_coloured=supports_colour())
     )
 
 
 def lag_texts(detail: GroupDetail | None) -> tuple[str, str]:
     """Return the text of the LAG and TIME LAG cells, or placeholders if the group has committed nothing."""
     lag = NONE if detail is None else lag_cell(detail).text
-    return lag, NONE if lag == NONE else behind_cell(detail).text
+    return lag, NONE if lag == NONE else time_lag_cell(detail).text

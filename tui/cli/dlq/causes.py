@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.dead_letters.causes import CauseCount, CauseCounter, Causes
+from ktui.adapters.dead_letters.causes import CauseCount, CauseCounter, CauseReport
 from ktui.adapters.live.one_round import open_cluster
-from ktui.tui.cli.cluster.status_json import iso
-from ktui.tui.cli.exits import Exit, complain
+from ktui.tui.cli.cluster.status_json import iso_timestamp
+from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.dead_letters import cause_text
@@ -31,13 +31,13 @@ async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool) ->
     elif causes.causes:
         print_lines(_cause_table_lines(causes))
     elif causes.is_complete:
-        complain(f"{topic} contains no records.")
+        print_error(f"{topic} contains no records.")
     for fault in causes.faults:
-        complain(fault)
-    return Exit.DONE if causes.is_complete else Exit.REFUSED
+        print_error(fault)
+    return ExitCode.DONE if causes.is_complete else ExitCode.REFUSED
 
 
-def causes_document(causes: Causes) -> dict[str, Any]:
+def causes_document(causes: CauseReport) -> dict[str, Any]:
     """Return the JSON representation of the causes. Values that the headers do not contain are null."""
     return {
         "causes": [_cause_document(entry) for entry in causes.causes],
@@ -63,10 +63,10 @@ def _cause_document(entry: CauseCount) -> dict[str, Any]:
 
 
 def _format_time(at_ms: int | None) -> str | None:
-    return None if at_ms is None else iso(at_ms / 1000)
+    return None if at_ms is None else iso_timestamp(at_ms / 1000)
 
 
-def _cause_table_lines(causes: Causes) -> Iterator[str]:
+def _cause_table_lines(causes: CauseReport) -> Iterator[str]:
     rows = [
         (
             entry.cause.id,

@@ -7,15 +7,15 @@ from math import inf
 from typing import Any, Final
 
 from ktui.adapters.changes.dead_letters.choice import SendBack
-from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, Outcome, Plan
-from ktui.adapters.changes.registry import BY_NAME
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import NothingToDo
+from ktui.adapters.common.errors import NothingToDoError
 from ktui.adapters.live.one_round import open_cluster
-from ktui.tui.cli.changes.change_command import values_given
-from ktui.tui.cli.changes.run_change import report_lost, show_plan, tell
-from ktui.tui.cli.exits import Exit, complain, note, run_command
-from ktui.tui.cli.printing import print_json, tell_change
+from ktui.tui.cli.changes.change_command import parse_field_values
+from ktui.tui.cli.changes.run_change import report_lost, report_outcome, show_plan
+from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
+from ktui.tui.cli.printing import print_change_result, print_json
 
 _PROGRESS_INTERVAL_S: Final = 5.0
 
@@ -23,8 +23,8 @@ _PROGRESS_INTERVAL_S: Final = 5.0
 def send_back(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui dlq send-back` with the parsed options, and exit the process."""
     executes, as_json = given.pop("executes"), given.pop("as_json")
-    operation = BY_NAME["send-back"]
-    change = operation.build_change(values_given(operation, given))
+    operation = OPERATIONS_BY_NAME["send-back"]
+    change = operation.build_change(parse_field_values(operation, given))
     operation.check(change)
     run_command(lambda: _send_back(target, change, executes=executes, as_json=as_json))
 
@@ -38,24 +38,26 @@ async def _send_back(target: ConnectionConfig, change: SendBack, *, executes: bo
             return await show_plan(executor, change, then="add --execute to send the records.")
         try:
             plan = await executor.plan(change)
-        except NothingToDo:
+        except NothingToDoError:
             if as_json:
                 print_json(_result_document(change, None, None))
             raise
         if not executes:
             print_json(_result_document(change, plan, None))
-            return Exit.DONE
+            return ExitCode.DONE
         for message in () if plan.refusals else (*plan.facts, *plan.warnings):
-            note(message)
+            print_note(message)
         outcome = await executor.apply(
             plan, typed=plan.confirmation.expected, report=_ThrottledProgress().report
         )
     if as_json:
         print_json(_result_document(change, plan, outcome))
-    return tell(outcome, complain if as_json else tell_change)
+    return report_outcome(outcome, print_error if as_json else print_change_result)
 
 
-def _result_document(requested: SendBack, plan: Plan | None, outcome: Outcome | None) -> dict[str, Any]:
+def _result_document(
+    requested: SendBack, plan: ChangePlan | None, outcome: ChangeOutcome | None
+) -> dict[str, Any]:
     """Return the JSON representation of the plan and its outcome. Without a plan, there is nothing to send."""
     change = requested if plan is None else plan.change
     assert isinstance(change, SendBack)
@@ -94,4 +96,4 @@ class _ThrottledProgress:
             and time.monotonic() - self._reported_at >= _PROGRESS_INTERVAL_S
         ):
             self._reported_at = time.monotonic()
-            complain(progress.sentence)
+            print_error(progress.sentence)

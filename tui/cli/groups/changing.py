@@ -7,18 +7,27 @@ from typing import Any
 
 import click
 
-from ktui.adapters.changes.groups.coordinators import group_there, may_have_more, refuse_hidden
-from ktui.adapters.changes.groups.offsets_file import offsets_text, read_offsets
-from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget, parse_only, reset_to_file
-from ktui.adapters.changes.operator import Operator
-from ktui.adapters.changes.plan import Plan
-from ktui.adapters.changes.registry import BY_NAME
+from ktui.adapters.changes.groups.coordinators import (
+    may_have_hidden_offsets,
+    reject_hidden_topics,
+    require_group,
+)
+from ktui.adapters.changes.groups.offsets_file import format_offsets_csv, read_offsets
+from ktui.adapters.changes.groups.reset_change import (
+    ResetOffsets,
+    ResetTarget,
+    parse_topic_selection,
+    reset_from_file,
+)
+from ktui.adapters.changes.operator import ChangeExecutor
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.one_round import open_cluster
-from ktui.tui.cli.changes.change_command import is_given, values_given
-from ktui.tui.cli.changes.run_change import carry_out, show_plan
-from ktui.tui.cli.exits import Exit, complain, note, run_command
-from ktui.tui.cli.printing import print_lines, tell_change
+from ktui.tui.cli.changes.change_command import is_given, parse_field_values
+from ktui.tui.cli.changes.run_change import execute_change, show_plan
+from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
+from ktui.tui.cli.printing import print_change_result, print_lines
 from ktui.tui.text.sanitise import safe
 
 
@@ -29,24 +38,24 @@ def reset(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """
     groups = tuple(dict.fromkeys(given.pop("groups")))
     exports, executes = given.pop("exports"), given.pop("executes")
-    if exports and not executes and not has_aim(given):
+    if exports and not executes and not has_reset_target(given):
         run_command(lambda: export_offsets(target, groups, given["only"]))
-    changes = resets_of(groups, **given)
+    changes = build_resets(groups, **given)
     run_command(lambda: reset_groups(target, changes, exports=exports, executes=executes))
 
 
-def has_aim(given: Mapping[str, Any]) -> bool:
+def has_reset_target(given: Mapping[str, Any]) -> bool:
     """Return whether an option specifies the position to reset to."""
     return any(is_given(given[reset_target.value.replace("-", "_")]) for reset_target in ResetTarget)
 
 
-def resets_of(groups: Sequence[str], **given: Any) -> list[ResetOffsets]:
+def build_resets(groups: Sequence[str], **given: Any) -> list[ResetOffsets]:
     """Build one offset reset per group from the options, reading `--from-file` only once.
 
     Raises UsageError or ConfigError if the options or the file are invalid.
     """
-    operation = BY_NAME["reset-offsets"]
-    values = values_given(operation, {"group": groups[0], **given})
+    operation = OPERATIONS_BY_NAME["reset-offsets"]
+    values = parse_field_values(operation, {"group": groups[0], **given})
     changes: list[ResetOffsets] = [operation.build_change({**values, "group": group}) for group in groups]
     file = changes[0].file
     if not file:
@@ -54,7 +63,8 @@ def resets_of(groups: Sequence[str], **given: Any) -> list[ResetOffsets]:
     if given["only"]:
         raise click.UsageError("--topic cannot be used with --from-file, because the file lists the topics.")
     return [
-        reset_to_file(group, file, offsets) for group, offsets in read_offsets(file, groups, note).items()
+        reset_from_file(group, file, offsets)
+        for group, offsets in read_offsets(file, groups, print_note).items()
     ]
 
 
@@ -72,9 +82,11 @@ async def reset_groups(
         if exports:
             _print_planned_offsets(plans, with_notes=not executes)
             if not executes:
-                return Exit.DONE
+                return ExitCode.DONE
         if executes:
-            print_result = complain if exports else tell_change  # The exported CSV must contain only offsets.
+            print_result = (
+                print_error if exports else print_change_result
+            )  # The exported CSV must contain only offsets.
             return await _apply_plans(
                 executor, sorted(plans, key=lambda plan: not plan.refusals), print_result
             )
@@ -86,7 +98,9 @@ async def reset_groups(
         return max(codes)
 
 
-async def _apply_plans(executor: Operator, plans: Sequence[Plan], print_result: Callable[[str], None]) -> int:
+async def _apply_plans(
+    executor: ChangeExecutor, plans: Sequence[ChangePlan], print_result: Callable[[str], None]
+) -> int:
     """Apply the plans in order. After an error, stop and report the groups that were not changed.
 
     The caller puts blocked plans first, so that the guards reject them before any request is sent.
@@ -94,43 +108,43 @@ async def _apply_plans(executor: Operator, plans: Sequence[Plan], print_result: 
     codes, remaining = [], list(plans)
     try:
         while remaining:
-            codes.append(await carry_out(executor, remaining.pop(0), tells=print_result))
+            codes.append(await execute_change(executor, remaining.pop(0), tells=print_result))
     finally:
         if remaining:
-            complain(f"not changed: {safe(', '.join(plan.name for plan in remaining))}")
+            print_error(f"not changed: {safe(', '.join(plan.name for plan in remaining))}")
     return max(codes)
 
 
-def _print_planned_offsets(plans: Sequence[Plan], *, with_notes: bool) -> None:
+def _print_planned_offsets(plans: Sequence[ChangePlan], *, with_notes: bool) -> None:
     """Print the offsets that the plans would commit as CSV, and optionally the plans' warnings."""
     by_group = {}
     for plan in plans:
         assert isinstance(plan.change, ResetOffsets)
         for warning in plan.warnings if with_notes else ():
-            complain(f"note: {safe(warning)}")
+            print_error(f"note: {safe(warning)}")
         by_group[plan.change.group] = plan.change.offsets
-    print_lines(map(safe, offsets_text(by_group).split("\n")[:-1]))
+    print_lines(map(safe, format_offsets_csv(by_group).split("\n")[:-1]))
 
 
 async def export_offsets(target: ConnectionConfig, groups: Sequence[str], topics: Sequence[str]) -> int:
     """Print the committed offsets of the groups as CSV, including groups that have active members."""
-    only = [parse_only(text) for text in topics]
+    only = [parse_topic_selection(text) for text in topics]
     selected_topics = {topic for topic, _ in only}
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.wait_until_reachable()
         by_group = {}
-        code = Exit.DONE
+        code = ExitCode.DONE
         admin = cluster.operator.admin
         for group in groups:
-            description = await group_there(admin, group)
-            await refuse_hidden(
+            description = await require_group(admin, group)
+            await reject_hidden_topics(
                 admin, description, selected_topics, f"The offsets of {group} were not exported"
             )
             if description.unseen is not None and not only:
-                complain(f"note: some offsets of {safe(group)} are unknown: {safe(description.unseen)}")
-                code = Exit.REFUSED
-            elif not only and await may_have_more(admin, description):
-                note(
+                print_error(f"note: some offsets of {safe(group)} are unknown: {safe(description.unseen)}")
+                code = ExitCode.REFUSED
+            elif not only and await may_have_hidden_offsets(admin, description):
+                print_note(
                     f"the export for {group} omits any offsets on topics that you are not authorized to "
                     "describe"
                 )
@@ -140,5 +154,5 @@ async def export_offsets(target: ConnectionConfig, groups: Sequence[str], topics
                 if not only
                 or any(name == topic and (indexes is None or index in indexes) for name, indexes in only)
             }
-    print_lines(map(safe, offsets_text(by_group).split("\n")[:-1]))
+    print_lines(map(safe, format_offsets_csv(by_group).split("\n")[:-1]))
     return code

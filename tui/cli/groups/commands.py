@@ -75,10 +75,10 @@ def why(target: ConnectionConfig, name: str, *, most_s: float | None, as_json: b
 
     Shows why the group is lagging, when the lag started, and the evidence for each cause.
     """
-    from ktui.tui.cli.groups.why import why_group
+    from ktui.tui.cli.groups.why import diagnose_group
 
     require_address(target)
-    run_command(lambda: why_group(target, name, most_s=most_s, as_json=as_json))
+    run_command(lambda: diagnose_group(target, name, most_s=most_s, as_json=as_json))
 
 
 @group.command("history")
@@ -98,10 +98,10 @@ def history(target: ConnectionConfig, name: str, *, since: str, as_json: bool) -
     The history comes from the group's partition of __consumer_offsets, so it includes times when ktui was not
     running. Requires Read on that topic.
     """
-    from ktui.tui.cli.groups.history import moment_of, show_history
+    from ktui.tui.cli.groups.history import parse_since, show_history
 
     require_address(target)
-    since_ms = moment_of(since)
+    since_ms = parse_since(since)
     run_command(lambda: show_history(target, name, since_ms, as_json=as_json))
 
 

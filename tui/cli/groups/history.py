@@ -13,15 +13,15 @@ import click
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.model import Member
-from ktui.adapters.groups.past.events import PastEvent, events_of, members_at
+from ktui.adapters.groups.past.events import GroupEvent, group_events, members_at
 from ktui.adapters.groups.past.history import GroupHistory, read_history
-from ktui.adapters.live.one_round import open_cluster, with_topics
-from ktui.adapters.typed.moments import iso_utc, read_moment
-from ktui.tui.cli.exits import Exit, complain
+from ktui.adapters.live.one_round import open_cluster, require_topics
+from ktui.adapters.typed.moments import iso_utc, parse_timestamp_ms
+from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.group_history import rows
 from ktui.widgets.text.cells import Line
 
@@ -30,10 +30,10 @@ _CHART_ROWS: Final = 10
 _MAX_WIDTH: Final = 100
 
 
-def moment_of(text: str) -> int:
+def parse_since(text: str) -> int:
     """Parse the value of `--since` into a timestamp in milliseconds. Raises UsageError if it is not a valid time."""
     try:
-        return read_moment(text, round(time.time() * 1000), UTC)
+        return parse_timestamp_ms(text, round(time.time() * 1000), UTC)
     except ValueError as error:
         raise click.UsageError(str(error)) from None
 
@@ -41,7 +41,7 @@ def moment_of(text: str) -> int:
 async def show_history(target: ConnectionConfig, group: str, since_ms: int, *, as_json: bool) -> int:
     """Read and print a group's history, and return the exit code, which is nonzero if no history was found."""
     async with open_cluster(target) as cluster:
-        snapshot = with_topics(await cluster.snapshot())
+        snapshot = require_topics(await cluster.snapshot())
         history = await read_history(cluster.pool, snapshot.topics, group, since_ms)
     past = history.past
     has_history = bool(past.commits or past.generations)
@@ -51,20 +51,24 @@ async def show_history(target: ConnectionConfig, group: str, since_ms: int, *, a
         print_lines(history_lines(history, min(_MAX_WIDTH, shutil.get_terminal_size().columns)))
     else:
         reason = past.reason or "the group does not appear in its coordinator's log"
-        complain(f"No history found for group {safe(group)}: {safe(reason)}.")
+        print_error(f"No history found for group {safe(group)}: {safe(reason)}.")
     if has_history:
-        return Exit.DONE
-    return Exit.NO_CONNECTION if Availability(snapshot).is_offline(group) else Exit.REFUSED
+        return ExitCode.DONE
+    return ExitCode.NO_CONNECTION if Availability(snapshot).is_offline(group) else ExitCode.REFUSED
 
 
 def history_lines(history: GroupHistory, width: int) -> Iterator[str]:
     """Yield the summary, the lag chart and a table of events for a group's history."""
-    times = Times(is_utc=True)
-    yield from map(_plain_text, rows.facts(history, times))
-    yield from map(_plain_text, rows.curve(history, times, rows.CurveSize(width, _CHART_ROWS)))
+    times = TimeFormatter(is_utc=True)
+    yield from map(_plain_text, rows.summary_lines(history, times))
+    yield from map(_plain_text, rows.history_lag_chart(history, times, rows.LagChartSize(width, _CHART_ROWS)))
     table = [
-        (iso_utc(event.at_ms), rows.members(history, event).text, _plain_text(rows.words(event)))
-        for event in events_of(history)
+        (
+            iso_utc(event.at_ms),
+            rows.member_count_cell(history, event).text,
+            _plain_text(rows.describe_group_event(event)),
+        )
+        for event in group_events(history)
     ]
     if table:
         yield from table_lines([column.title for column in rows.COLUMNS], table, right=("MEMBERS",))
@@ -107,11 +111,11 @@ def history_document(history: GroupHistory) -> Json:
             }
             for point in history.points
         ],
-        "events": [_event_document(event) for event in events_of(history)],
+        "events": [_event_document(event) for event in group_events(history)],
     }
 
 
-def _event_document(event: PastEvent) -> Json:
+def _event_document(event: GroupEvent) -> Json:
     return {
         "at": _format_time(event.at_ms),
         "kind": event.kind.value,

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ktui.adapters.cluster.model import Fault
-from ktui.adapters.groups.model import GroupDetail, GroupListed, GroupPart, Member
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, Member
 from ktui.tui.cli.cluster.status_json import fault_documents
 
 Json = dict[str, Any]
 
 
 def list_document(
-    groups: Iterable[GroupListed], details: Mapping[str, GroupDetail] | None, faults: Iterable[Fault]
+    groups: Iterable[GroupListing], details: Mapping[str, GroupDetail] | None, faults: Iterable[ReadFailure]
 ) -> Json:
     """Return the JSON output of `ktui group list`, in which `members` is a count."""
     return {
@@ -27,7 +27,7 @@ def list_document(
 
 
 def describe_document(
-    groups: Iterable[GroupListed], details: Mapping[str, GroupDetail], faults: Iterable[Fault]
+    groups: Iterable[GroupListing], details: Mapping[str, GroupDetail], faults: Iterable[ReadFailure]
 ) -> Json:
     """Return the JSON output of `ktui group describe`: each group's summary, members and partitions."""
     return {
@@ -36,7 +36,7 @@ def describe_document(
     }
 
 
-def _group_summary(group: GroupListed, detail: GroupDetail | None) -> Json:
+def _group_summary(group: GroupListing, detail: GroupDetail | None) -> Json:
     """Return the JSON fields that `list` and `describe` share."""
     description = None if detail is None else detail.seen
     return {
@@ -65,7 +65,7 @@ def _member_count(detail: GroupDetail | None) -> int | None:
     return None if detail is None or detail.seen is None else len(detail.seen.members)
 
 
-def _group_document(group: GroupListed, detail: GroupDetail | None) -> Json:
+def _group_document(group: GroupListing, detail: GroupDetail | None) -> Json:
     """Return the JSON description of a group, with its assignor, members and partitions."""
     description = None if detail is None else detail.seen
     parts = None if detail is None else detail.parts
@@ -89,7 +89,7 @@ def _member_document(member: Member) -> Json:
     }
 
 
-def _partition_document(part: GroupPart) -> Json:
+def _partition_document(part: GroupPartition) -> Json:
     """Return the JSON representation of a group's offsets and lag on one partition."""
     return {
         "topic": part.topic,

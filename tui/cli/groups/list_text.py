@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.acls.model import exact
-from ktui.adapters.groups.model import GroupDetail, GroupListed, LagStatus
-from ktui.tui.cells.group_cells import members_cell, state_cell, state_of, type_word
-from ktui.tui.cells.lag_cells import READING, behind_cell, lag_cell
+from ktui.adapters.acls.model import quote_if_padded
+from ktui.adapters.groups.model import GroupDetail, GroupListing, LagStatus
+from ktui.tui.cells.group_cells import group_state, group_type_label, members_cell, state_cell
+from ktui.tui.cells.lag_cells import READING, lag_cell, time_lag_cell
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
@@ -18,21 +18,25 @@ _LAG_TITLES: Final = ("MEMBERS", "LAG", "TIME LAG")
 
 
 def list_lines(
-    groups: Sequence[GroupListed], details: Mapping[str, GroupDetail] | None, *, is_coloured: bool
+    groups: Sequence[GroupListing], details: Mapping[str, GroupDetail] | None, *, is_coloured: bool
 ) -> Iterator[str]:
     """Yield a table with one row per group. Members and lag are included if `details` is given."""
     titles = (*_TITLES[:-1], *(() if details is None else _LAG_TITLES), _TITLES[-1])
     with_details = [(group, None if details is None else details.get(group.name)) for group in groups]
-    states = [state_cell(state_of(group, detail)) for group, detail in with_details]
+    states = [state_cell(group_state(group, detail)) for group, detail in with_details]
     table = [
         (
-            safe(exact(group.name)),
-            type_word(group),
+            safe(quote_if_padded(group.name)),
+            group_type_label(group),
             str(group.coordinator),
             *(
                 ()
                 if details is None
-                else (settled_text(members_cell(detail).text), _lag_text(detail), behind_cell(detail).text)
+                else (
+                    resolve_placeholder(members_cell(detail).text),
+                    _lag_text(detail),
+                    time_lag_cell(detail).text,
+                )
             ),
             state.text,
         )
@@ -50,9 +54,9 @@ def _lag_text(detail: GroupDetail | None) -> str:
     """
     if detail is not None and detail.status is LagStatus.BEYOND_END:
         return LagStatus.BEYOND_END.value
-    return settled_text(lag_cell(detail).text)
+    return resolve_placeholder(lag_cell(detail).text)
 
 
-def settled_text(words: str) -> str:
+def resolve_placeholder(words: str) -> str:
     """Replace the loading placeholder with the unknown symbol, because no more data arrives once a command prints."""
     return UNKNOWN if words == READING else words

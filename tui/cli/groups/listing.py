@@ -6,17 +6,17 @@ from collections.abc import Mapping, Sequence
 
 from ktui.adapters.client.client import LinkPool
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.listing import GroupLister
-from ktui.adapters.groups.model import GroupDetail, GroupListed
-from ktui.adapters.live.one_round import open_cluster, with_topics
-from ktui.tui.cli.colour import takes_colour
-from ktui.tui.cli.exits import Exit, complain
+from ktui.adapters.groups.model import GroupDetail, GroupListing
+from ktui.adapters.live.one_round import open_cluster, require_topics
+from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.groups.json import list_document
 from ktui.tui.cli.groups.list_text import list_lines
-from ktui.tui.cli.printing import print_json, print_lines, tell_faults
-from ktui.tui.text.internal_topics import why_no_groups
+from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
+from ktui.tui.text.internal_topics import no_groups_reason
 
 
 async def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool) -> int:
@@ -25,27 +25,27 @@ async def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool
         snapshot = await cluster.snapshot()
         if with_lag:
             groups, details, faults = await _fetch_groups_with_lag(
-                cluster.pool, with_topics(snapshot), target.timeout_s
+                cluster.pool, require_topics(snapshot), target.timeout_s
             )
         else:
             lister = GroupLister(cluster.pool, snapshot, timeout_s=target.timeout_s)
             groups, details, faults = await _fetch_groups(lister), None, lister.faults
-        reason = None if groups else why_no_groups(await cluster.with_internal_topics(snapshot))
+        reason = None if groups else no_groups_reason(await cluster.with_internal_topics(snapshot))
     if as_json:
         print_json(list_document(groups, details, faults))
     else:
-        print_lines(list_lines(groups, details, is_coloured=takes_colour()))
-        tell_faults(faults)
+        print_lines(list_lines(groups, details, is_coloured=supports_colour()))
+        print_read_failures(faults)
         if not groups and reason is None:
-            complain(
+            print_error(
                 "No consumer groups found. Groups that you are not authorized to describe are not listed."
             )
     if reason is not None:
-        complain(f"No consumer groups found. {reason}")
-    return Exit.DONE
+        print_error(f"No consumer groups found. {reason}")
+    return ExitCode.DONE
 
 
-async def _fetch_groups(lister: GroupLister) -> list[GroupListed]:
+async def _fetch_groups(lister: GroupLister) -> list[GroupListing]:
     """Return all groups. Raises NoResponseError if none was found and a broker failed."""
     groups = list((await lister.list_all()).values())
     require_response(lister.faults, groups)
@@ -54,7 +54,7 @@ async def _fetch_groups(lister: GroupLister) -> list[GroupListed]:
 
 async def _fetch_groups_with_lag(
     pool: LinkPool, snapshot: ClusterSnapshot, timeout_s: float
-) -> tuple[list[GroupListed], Mapping[str, GroupDetail], Sequence[Fault]]:
+) -> tuple[list[GroupListing], Mapping[str, GroupDetail], Sequence[ReadFailure]]:
     """Return all groups, their details including lag, and the read failures."""
     from ktui.adapters.groups.one_look import GroupReader
 
@@ -63,7 +63,7 @@ async def _fetch_groups_with_lag(
     return groups, await reader.details(groups), reader.faults
 
 
-def require_response(faults: Sequence[Fault], groups: Sequence[object]) -> None:
+def require_response(faults: Sequence[ReadFailure], groups: Sequence[object]) -> None:
     """Raise NoResponseError if there are read failures and no groups, which must not be printed as an empty list."""
     if not groups and faults:
         raise NoResponseError("; ".join(f"{fault.where}: {fault.reason}" for fault in faults))

@@ -6,17 +6,17 @@ from collections.abc import Sequence
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.groups.availability import FAULT, Availability
-from ktui.adapters.groups.one_look import GroupReader, offline_group
-from ktui.adapters.groups.past.habits import HabitReader
-from ktui.adapters.live.one_round import open_cluster, with_topics
-from ktui.tui.cli.colour import takes_colour
-from ktui.tui.cli.exits import Exit, complain
+from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
+from ktui.adapters.groups.one_look import GroupReader, offline_group_message
+from ktui.adapters.groups.past.habits import CommitPatternReader
+from ktui.adapters.live.one_round import open_cluster, require_topics
+from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.groups.json import describe_document
 from ktui.tui.cli.groups.listing import require_response
 from ktui.tui.cli.groups.text import describe_lines
-from ktui.tui.cli.printing import print_json, print_lines, tell_faults
-from ktui.tui.text.internal_topics import why_no_groups
+from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
+from ktui.tui.text.internal_topics import no_groups_reason
 from ktui.tui.text.sanitise import safe
 
 
@@ -30,8 +30,8 @@ async def describe_groups(
     """
     requested = list(dict.fromkeys(names))
     async with open_cluster(target, with_timeline=False) as cluster:
-        snapshot = with_topics(await cluster.snapshot())
-        habits = HabitReader(cluster.pool, lambda: snapshot)
+        snapshot = require_topics(await cluster.snapshot())
+        habits = CommitPatternReader(cluster.pool, lambda: snapshot)
         reader = GroupReader(cluster.pool, snapshot, timeout_s=target.timeout_s, read_habits=habits)
         known = await reader.list_all()
         groups = [known[name] for name in requested if name in known]
@@ -39,29 +39,31 @@ async def describe_groups(
             name for name in requested if name not in known and Availability(snapshot).is_offline(name)
         ]
         if offline and not groups:
-            raise NoResponseError("; ".join(map(offline_group, offline)))
-        require_response([fault for fault in reader.faults if (fault.what, fault.where) != FAULT], groups)
+            raise NoResponseError("; ".join(map(offline_group_message, offline)))
+        require_response(
+            [fault for fault in reader.faults if (fault.what, fault.where) != OFFLINE_FAILURE_KEY], groups
+        )
         details = await reader.details(groups, over_s=over_s)
         settings = {} if as_json else await reader.settings_of(details.values())
-        reason = None if known else why_no_groups(await cluster.with_internal_topics(snapshot))
+        reason = None if known else no_groups_reason(await cluster.with_internal_topics(snapshot))
     if as_json:
         print_json(describe_document(groups, details, reader.faults))
     else:
         for group in groups:
             detail = details.get(group.name)
-            print_lines(describe_lines(group, detail, settings, is_coloured=takes_colour()))
-        tell_faults(reader.faults)
+            print_lines(describe_lines(group, detail, settings, is_coloured=supports_colour()))
+        print_read_failures(reader.faults)
     missing = [name for name in requested if name not in known]
     for name in offline:
-        complain(safe(offline_group(name)))
+        print_error(safe(offline_group_message(name)))
     if absent := [name for name in missing if name not in offline]:
         from ktui.tui.cli.missing_names import missing_messages
 
         for message in missing_messages("Group", absent, known):
-            complain(message)
+            print_error(message)
     if reason is not None:
-        complain(reason)
+        print_error(reason)
     if offline:
-        return Exit.NO_CONNECTION
+        return ExitCode.NO_CONNECTION
     is_hidden = any(detail.is_partial for detail in details.values())
-    return Exit.REFUSED if missing or is_hidden else Exit.DONE
+    return ExitCode.REFUSED if missing or is_hidden else ExitCode.DONE

@@ -4,22 +4,22 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from ktui.adapters.acls.model import exact
+from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
 from ktui.adapters.groups.judgement import has_members
-from ktui.adapters.groups.model import GroupDetail, GroupListed
-from ktui.tui.cells.group_cells import type_word
-from ktui.tui.cli.groups.list_text import settled_text
+from ktui.adapters.groups.model import GroupDetail, GroupListing
+from ktui.tui.cells.group_cells import group_type_label
+from ktui.tui.cli.groups.list_text import resolve_placeholder
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.groups import group_rows as rows
-from ktui.tui.views.groups.notes import kept_s
+from ktui.tui.views.groups.notes import retention_seconds
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import ColumnSpec, plain
 
 
 def describe_lines(
-    group: GroupListed,
+    group: GroupListing,
     detail: GroupDetail | None,
     settings: Mapping[str, TopicSettings],
     *,
@@ -29,11 +29,11 @@ def describe_lines(
 
     def retention_s(topic: str) -> float | None:
         """Return the topic's retention time in seconds, or None if it has none or it is unknown."""
-        return kept_s(settings.get(topic, UNKNOWN_SETTINGS))
+        return retention_seconds(settings.get(topic, UNKNOWN_SETTINGS))
 
-    facts = rows.facts(group, detail, retention_s)
-    first, *others = ("".join(settled_text(run.text) for run in line) for line in facts)
-    yield f"{safe(exact(group.name))}  {type_word(group)}  {first}"
+    facts = rows.summary_lines(group, detail, retention_s)
+    first, *others = ("".join(resolve_placeholder(run.text) for run in line) for line in facts)
+    yield f"{safe(quote_if_padded(group.name))}  {group_type_label(group)}  {first}"
     yield from (f"  {line}" for line in others)
     parts = () if detail is None else detail.parts or ()
     if detail is not None and parts:
@@ -52,7 +52,7 @@ def _indented_table(
     """Format the columns and rows of a console screen as an indented text table."""
     titles = [column.title for column in columns]
     right = [column.title for column in columns if column.align == "right"]
-    table = [tuple(settled_text(plain(cell)) for cell in row.cells) for row in table_rows]
+    table = [tuple(resolve_placeholder(plain(cell)) for cell in row.cells) for row in table_rows]
     yield from (f"  {line}" for line in table_lines(titles, table, right=right, is_coloured=is_coloured))
 
 

@@ -12,77 +12,77 @@ from typing import Any, Final
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.groups.causes.facts import GroupFacts
-from ktui.adapters.groups.causes.finding import Finding, HeldUp
-from ktui.adapters.groups.causes.inspection import Inspection
-from ktui.adapters.groups.causes.rules import judge
-from ktui.adapters.groups.causes.unsettled import LONGEST_S
-from ktui.adapters.live.one_round import open_cluster, with_topics
+from ktui.adapters.groups.causes.finding import Finding, OpenTransactionEvidence
+from ktui.adapters.groups.causes.inspection import GroupInspection
+from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.groups.causes.unsettled import MAX_INSPECTION_S
+from ktui.adapters.live.one_round import open_cluster, require_topics
 from ktui.adapters.typed.moments import iso_utc
-from ktui.tui.cli.exits import Exit, complain
+from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines
-from ktui.tui.exports.record_json import plain_json
+from ktui.tui.exports.record_json import bytes_to_json
 from ktui.tui.text.formats import age
-from ktui.tui.text.internal_topics import why_no_groups
+from ktui.tui.text.internal_topics import no_groups_reason
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.causes.words import (
     TITLES,
-    all_is_well,
-    began_at,
-    doubt,
-    evidence,
-    place,
+    explain_finding,
+    format_finding_position,
+    lag_start_time,
+    no_cause_message,
+    uncommitted_partitions_message,
     without_masked_keys,
 )
-from ktui.widgets.text.cells import Run, plain
+from ktui.widgets.text.cells import TextRun, plain
 from ktui.widgets.text.fitting import wrap_line
 
 Json = dict[str, Any]
 _MIN_WIDTH: Final = 40
 
 
-async def why_group(target: ConnectionConfig, name: str, *, most_s: float | None, as_json: bool) -> int:
+async def diagnose_group(target: ConnectionConfig, name: str, *, most_s: float | None, as_json: bool) -> int:
     """Observe a group and print the causes of its lag, or that none was found.
 
     Returns REFUSED if a missing permission prevents the diagnosis.
     """
-    longest_s = LONGEST_S if most_s is None else most_s
+    longest_s = MAX_INSPECTION_S if most_s is None else most_s
     async with open_cluster(target) as cluster:
-        snapshot = await cluster.with_internal_topics(with_topics(await cluster.snapshot()))
-        if (reason := why_no_groups(snapshot)) is not None:
-            complain(f"Group {safe(name)} cannot start. {reason}")
-            return Exit.REFUSED
-        inspection = Inspection(cluster.pool, cluster.newest, name, timeout_s=target.timeout_s)
+        snapshot = await cluster.with_internal_topics(require_topics(await cluster.snapshot()))
+        if (reason := no_groups_reason(snapshot)) is not None:
+            print_error(f"Group {safe(name)} cannot start. {reason}")
+            return ExitCode.REFUSED
+        inspection = GroupInspection(cluster.pool, cluster.newest, name, timeout_s=target.timeout_s)
         facts = await inspection.until_settled(
-            longest_s, waits=lambda: complain(f"note: watching the group for up to {age(longest_s)}")
+            longest_s, waits=lambda: print_error(f"note: watching the group for up to {age(longest_s)}")
         )
-    findings = without_masked_keys(judge(facts), Masks(target.mask_rules))
+    findings = without_masked_keys(diagnose_lag(facts), Masks(target.mask_rules))
     if as_json:
-        print_json(why_document(facts, findings))
+        print_json(diagnosis_document(facts, findings))
     else:
         width = shutil.get_terminal_size().columns if sys.stdout.isatty() else None
-        print_lines(why_lines(facts, findings, width))
-    return Exit.REFUSED if facts.is_partial and not findings else Exit.DONE
+        print_lines(diagnosis_lines(facts, findings, width))
+    return ExitCode.REFUSED if facts.is_partial and not findings else ExitCode.DONE
 
 
-def why_document(facts: GroupFacts, found: Sequence[Finding]) -> Json:
+def diagnosis_document(facts: GroupFacts, found: Sequence[Finding]) -> Json:
     """Return the JSON representation of a lag diagnosis. Scripts rely on its fields. Unknown or inapplicable
     values are null.
     """
-    doubts = () if found else filter(None, [doubt(facts)])
+    doubts = () if found else filter(None, [uncommitted_partitions_message(facts)])
     return {
         "group": facts.name,
-        "since": _format_time(began_at(facts, found)),
+        "since": _format_time(lag_start_time(facts, found)),
         "causes": [
             {
                 "cause": str(finding.cause),
                 "topic": finding.topic,
                 "partition": finding.partition,
                 "offset": finding.offset,
-                "key": plain_json(finding.key),
+                "key": bytes_to_json(finding.key),
                 "producer_id": finding.producer_id,
                 "transaction_status": _transaction_status(finding),
                 "since": _format_time(finding.since),
-                "evidence": evidence(finding, facts.now),
+                "evidence": explain_finding(finding, facts.now),
             }
             for finding in found
         ],
@@ -93,26 +93,28 @@ def why_document(facts: GroupFacts, found: Sequence[Finding]) -> Json:
 def _transaction_status(finding: Finding) -> str | None:
     """Return the status of the open transaction that blocks the group, or None if the finding has another cause."""
     held_up = finding.evidence
-    return str(held_up.transaction.verdict.status) if isinstance(held_up, HeldUp) else None
+    return str(held_up.transaction.verdict.status) if isinstance(held_up, OpenTransactionEvidence) else None
 
 
-def why_lines(facts: GroupFacts, found: Sequence[Finding], width: int | None = None) -> Iterator[str]:
+def diagnosis_lines(facts: GroupFacts, found: Sequence[Finding], width: int | None = None) -> Iterator[str]:
     """Yield a title and the evidence for each cause of lag, wrapping the evidence to `width` if it is given."""
-    began = began_at(facts, found)
+    began = lag_start_time(facts, found)
     since = "" if began is None else f"  since {_format_time(began)}"
     yield f"{safe(facts.name)}{since}"
     for finding in found:
-        location = place(finding)
+        location = format_finding_position(finding)
         yield f"  {TITLES[finding.cause]}{f': {location}' if location else ''}"
-        yield from _wrap_and_indent(evidence(finding, facts.now), 4, width)
+        yield from _wrap_and_indent(explain_finding(finding, facts.now), 4, width)
     if not found:
-        yield from _wrap_and_indent(all_is_well(facts), 2, width)
+        yield from _wrap_and_indent(no_cause_message(facts), 2, width)
     for subject, reason in facts.unknown.items():
         yield f"  unknown: {safe(subject)}: {safe(reason)}"
 
 
 def _wrap_and_indent(text: str, indent: int, width: int | None) -> Iterator[str]:
-    lines = [text] if width is None else map(plain, wrap_line((Run(text),), max(_MIN_WIDTH, width - indent)))
+    lines = (
+        [text] if width is None else map(plain, wrap_line((TextRun(text),), max(_MIN_WIDTH, width - indent)))
+    )
     yield from (" " * indent + line.rstrip() for line in lines)
 
 

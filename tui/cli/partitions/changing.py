@@ -13,26 +13,26 @@ from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignm
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
-from ktui.adapters.changes.reassignments.partition_selection import not_preferred, rows_of
-from ktui.adapters.changes.reassignments.progress import running_moves
-from ktui.adapters.changes.reassignments.wanted import ChosenPartitions, WantedMoves, parse_partitions
-from ktui.adapters.changes.topic_checks import topic_there
+from ktui.adapters.changes.reassignments.partition_selection import electable_partitions, selected_partitions
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.changes.reassignments.wanted import ChosenPartitions, ReassignmentRequest, parse_partitions
+from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.errors import NothingToDo
-from ktui.adapters.live.one_round import open_cluster, with_topics
-from ktui.tui.cli.changes.change_command import values_given
-from ktui.tui.cli.changes.run_change import carry_out, say, show_plan
-from ktui.tui.cli.exits import Exit, complain, note, run_command
+from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.live.one_round import open_cluster, require_topics
+from ktui.tui.cli.changes.change_command import parse_field_values
+from ktui.tui.cli.changes.run_change import execute_change, print_message, show_plan
+from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 
 
-def elect_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
+def handle_elect(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui partition elect` with the parsed options, and exit the process."""
     named = _partition_args(given, "--all-topic-partitions")
     run_command(lambda: elect(target, named))
 
 
-def cancel_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
+def handle_cancel(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui partition cancel` with the parsed options, and exit the process."""
     named = _partition_args(given, "--all")
     run_command(lambda: cancel(target, named))
@@ -51,25 +51,27 @@ async def elect(target: ConnectionConfig, named: Sequence[str]) -> int:
     """Elect the preferred leaders of the named partitions, or of all partitions that need it if none is named."""
     requested = parse_partitions(named)
     async with open_cluster(target, for_change=True) as cluster:
-        snapshot = with_topics(await cluster.snapshot())
+        snapshot = require_topics(await cluster.snapshot())
         chosen = (
-            _expand_topics(requested, dict(rows_of(snapshot, tuple(requested))))
+            _expand_topics(requested, dict(selected_partitions(snapshot, tuple(requested))))
             if requested
-            else not_preferred(snapshot)
+            else electable_partitions(snapshot)
         )
         if not chosen and snapshot.sees_no_topic:
-            complain("No topics are visible. Listing topics requires Describe on Topic.")
-            return Exit.REFUSED
+            print_error("No topics are visible. Listing topics requires Describe on Topic.")
+            return ExitCode.REFUSED
         if not chosen:
-            say("No election is needed: every preferred replica that is in sync is already the leader.")
-            return Exit.DONE
-        return await carry_out(cluster.operator, ElectLeaders(chosen))
+            print_message(
+                "No election is needed: every preferred replica that is in sync is already the leader."
+            )
+            return ExitCode.DONE
+        return await execute_change(cluster.operator, ElectLeaders(chosen))
 
 
-def reassign_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
+def handle_reassign(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui partition reassign` with the parsed options, and exit the process."""
     operation = ReassignOperation()
-    change = operation.build_change(values_given(operation, given))
+    change = operation.build_change(parse_field_values(operation, given))
     executes, waits = given["is_real"], not given["no_wait"]
     run_command(
         lambda: reassign(target, change.wanted, throttle=change.throttle, is_real=executes, waits=waits)
@@ -77,29 +79,31 @@ def reassign_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
 
 
 async def reassign(
-    target: ConnectionConfig, wanted: WantedMoves, *, throttle: int | None, is_real: bool, waits: bool
+    target: ConnectionConfig, wanted: ReassignmentRequest, *, throttle: int | None, is_real: bool, waits: bool
 ) -> int:
     """Show the reassignment plan, or start the reassignment if `is_real` is set. With `waits`, wait until it
     finishes.
     """
-    moves = wanted.explicit_moves(note)
+    moves = wanted.explicit_moves(print_note)
     async with open_cluster(target, for_change=True) as cluster:
-        snapshot = with_topics(await cluster.snapshot())
+        snapshot = require_topics(await cluster.snapshot())
         if moves is None:
-            moves = wanted.plan_moves(snapshot, await running_moves(cluster.operator.admin, target.timeout_s))
+            moves = wanted.plan_moves(
+                snapshot, await fetch_reassignments(cluster.operator.admin, target.timeout_s)
+            )
         if not moves and wanted.drained_broker is None:
-            say("No reassignment is needed: the replicas are already assigned as requested.")
-            return Exit.DONE
+            print_message("No reassignment is needed: the replicas are already assigned as requested.")
+            return ExitCode.DONE
         change = Reassign(moves, throttle, waits, wanted.drained_broker)
         try:
             if not is_real:
                 return await show_plan(
                     cluster.operator, change, then="add --execute to start the reassignment."
                 )
-            return await carry_out(cluster.operator, change, tells_moves=True)
-        except NothingToDo as nothing:
-            say(str(nothing))
-            return Exit.DONE
+            return await execute_change(cluster.operator, change, tells_moves=True)
+        except NothingToDoError as nothing:
+            print_message(str(nothing))
+            return ExitCode.DONE
 
 
 async def cancel(target: ConnectionConfig, named: Sequence[str]) -> int:
@@ -108,22 +112,22 @@ async def cancel(target: ConnectionConfig, named: Sequence[str]) -> int:
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.wait_until_reachable()
         for name in requested:
-            await topic_there(cluster.operator.admin, name)
-        running = await running_moves(cluster.operator.admin, target.timeout_s)
+            await require_topic(cluster.operator.admin, name)
+        running = await fetch_reassignments(cluster.operator.admin, target.timeout_s)
         chosen = _expand_topics(
             requested, (key for key in sorted(running) if not requested or key[0] in requested)
         )
         if not chosen:
-            say("No reassignments are running.")
-            return Exit.DONE
-        return await carry_out(cluster.operator, CancelReassignment(chosen))
+            print_message("No reassignments are running.")
+            return ExitCode.DONE
+        return await execute_change(cluster.operator, CancelReassignment(chosen))
 
 
 async def clear_throttle(target: ConnectionConfig) -> int:
     """Remove the replication throttle from all brokers and topics."""
     async with open_cluster(target, for_change=True) as cluster:
-        with_topics(await cluster.snapshot())
-        return await carry_out(cluster.operator, ClearThrottle())
+        require_topics(await cluster.snapshot())
+        return await execute_change(cluster.operator, ClearThrottle())
 
 
 def _expand_topics(requested: ChosenPartitions, keys: Iterable[TopicPartition]) -> ChosenPartitions:

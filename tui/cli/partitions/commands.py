@@ -24,7 +24,7 @@ elect = ChangeCommand(
 
     Specify whole topics (orders) or individual partitions (orders:0,3).
     """,
-    runs="partitions.changing.elect_as_given",
+    runs="partitions.changing.handle_elect",
 )
 partition.add_command(elect)
 reassign = ChangeCommand(
@@ -35,7 +35,7 @@ reassign = ChangeCommand(
     Change the replication factor, move all replicas off a broker, or assign replicas manually. This is a dry run
     unless you add --execute.
     """,
-    runs="partitions.changing.reassign_as_given",
+    runs="partitions.changing.handle_reassign",
     besides=(
         click.Option(
             ["--execute", "is_real"],
@@ -49,7 +49,7 @@ partition.add_command(reassign)
 
 
 class _ReassignmentsCommand(StrictCommand):
-    """The `reassignments` command, which rejects repeated options only when it changes the cluster
+    """The `show_reassignments` command, which rejects repeated options only when it changes the cluster
     (`--clear-throttle`).
     """
 
@@ -61,13 +61,13 @@ class _ReassignmentsCommand(StrictCommand):
 @click.option("--clear-throttle", is_flag=True, help="Remove a throttle left over from a reassignment.")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
-def reassignments(target: ConnectionConfig, *, clear_throttle: bool, as_json: bool) -> None:
+def show_reassignments(target: ConnectionConfig, *, clear_throttle: bool, as_json: bool) -> None:
     """Show the progress of running reassignments."""
     from ktui.tui.cli.partitions.changing import clear_throttle as clear
-    from ktui.tui.cli.partitions.reading import reassignments
+    from ktui.tui.cli.partitions.reading import show_reassignments
 
     require_address(target)
-    run_command(lambda: clear(target) if clear_throttle else reassignments(target, as_json=as_json))
+    run_command(lambda: clear(target) if clear_throttle else show_reassignments(target, as_json=as_json))
 
 
 cancel = ChangeCommand(
@@ -77,6 +77,6 @@ cancel = ChangeCommand(
 
     The partitions stay on their original brokers.
     """,
-    runs="partitions.changing.cancel_as_given",
+    runs="partitions.changing.handle_cancel",
 )
 partition.add_command(cancel)

@@ -4,29 +4,33 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from ktui.adapters.changes.reassignments.progress import Moving, look_at_moves
-from ktui.adapters.changes.reassignments.throttle import CLEAR, Throttled, look_at
+from ktui.adapters.changes.reassignments.progress import ReassignmentProgress, fetch_reassignment_progress
+from ktui.adapters.changes.reassignments.throttle import (
+    CLEAR_THROTTLE_COMMAND,
+    ThrottleStatus,
+    fetch_throttle_status,
+)
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.one_round import open_cluster
-from ktui.tui.cli.changes.run_change import say
-from ktui.tui.cli.exits import Exit, complain
+from ktui.tui.cli.changes.run_change import print_message
+from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
-from ktui.tui.text.formats import UNKNOWN, ids, percent, size_in_words
+from ktui.tui.text.formats import UNKNOWN, ids, percent, size_with_unit
 from ktui.tui.text.sanitise import safe
 
 
-async def reassignments(target: ConnectionConfig, *, as_json: bool) -> int:
+async def show_reassignments(target: ConnectionConfig, *, as_json: bool) -> int:
     """Print the progress of running reassignments and the replication throttles."""
     async with open_cluster(target) as cluster:
         snapshot = await cluster.snapshot()
         admin = cluster.operator.admin
-        moves = await look_at_moves(admin, target.timeout_s)
+        moves = await fetch_reassignment_progress(admin, target.timeout_s)
         topics = [topic.name for topic in snapshot.topics]
-        throttled = await look_at(admin, topics, [broker.id for broker in snapshot.brokers])
+        throttled = await fetch_throttle_status(admin, topics, [broker.id for broker in snapshot.brokers])
     if as_json:
-        print_json(document(moves, throttled))
-        return Exit.DONE
+        print_json(reassignments_document(moves, throttled))
+        return ExitCode.DONE
     if moves:
         titles = ("PARTITION", "ADDING", "REMOVING", "COPIED", "TOTAL", "DONE")
         print_lines(
@@ -35,19 +39,19 @@ async def reassignments(target: ConnectionConfig, *, as_json: bool) -> int:
             )
         )
     else:
-        say("No reassignments are running.")
+        print_message("No reassignments are running.")
     for note in throttle_notes(throttled, is_moving=bool(moves)):
-        complain(f"note: {safe(note)}")
-    return Exit.DONE
+        print_error(f"note: {safe(note)}")
+    return ExitCode.DONE
 
 
-def throttle_notes(throttled: Throttled, *, is_moving: bool) -> Iterator[str]:
+def throttle_notes(throttled: ThrottleStatus, *, is_moving: bool) -> Iterator[str]:
     """Yield notes on which brokers are throttled, which could not be checked, and how to remove a leftover throttle."""
     for broker, rate in sorted(throttled.brokers.items()):
         rate_text = "an unknown rate" if rate is None else f"{rate:,} bytes per second"
         yield f"broker {broker} is throttled to {rate_text}"
     if throttled.brokers and not is_moving:
-        yield f"no reassignments are running. To remove the throttle, run {CLEAR}"
+        yield f"no reassignments are running. To remove the throttle, run {CLEAR_THROTTLE_COMMAND}"
     for broker in throttled.unread:
         yield f"could not check whether broker {broker} is throttled"
     if throttled.is_on or is_moving:
@@ -55,11 +59,13 @@ def throttle_notes(throttled: Throttled, *, is_moving: bool) -> Iterator[str]:
     for topic, replicas in throttled.damaged.items():
         yield (
             f"the throttled replica list of topic {topic} contains an empty entry ({replicas}), which "
-            f"prevents Kafka 2.6 to 3.2 brokers from starting. To remove it, run {CLEAR}"
+            f"prevents Kafka 2.6 to 3.2 brokers from starting. To remove it, run {CLEAR_THROTTLE_COMMAND}"
         )
 
 
-def document(moves: Sequence[Moving], throttled: Throttled) -> Mapping[str, object]:
+def reassignments_document(
+    moves: Sequence[ReassignmentProgress], throttled: ThrottleStatus
+) -> Mapping[str, object]:
     """Return the JSON representation of the reassignments and throttles. Sizes and rates that brokers do not
     report are null.
     """
@@ -81,15 +87,15 @@ def document(moves: Sequence[Moving], throttled: Throttled) -> Mapping[str, obje
     }
 
 
-def _reassignment_row(move: Moving) -> tuple[str, ...]:
+def _reassignment_row(move: ReassignmentProgress) -> tuple[str, ...]:
     """Return the table cells for one running reassignment."""
     copied, total = move.copied_bytes, move.total_bytes
     return (
         safe(f"{move.topic}-{move.partition}"),
         ids(move.adding),
         ids(move.removing),
-        size_in_words(copied),
-        size_in_words(total),
+        size_with_unit(copied),
+        size_with_unit(total),
         UNKNOWN
         if copied is None or total is None
         else percent(min(copied, total), total)

@@ -8,9 +8,9 @@ from ktui.adapters.acls.model import Quota
 from ktui.adapters.acls.questions import fetch_quotas
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.one_round import open_cluster
-from ktui.tui.cli.exits import Exit
+from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
-from ktui.tui.cli.text_table import screen_lines
+from ktui.tui.cli.text_table import screen_table_lines
 from ktui.tui.views.quotas.rows import QUOTA_COLUMNS, quota_rows
 
 
@@ -22,8 +22,8 @@ async def list_quotas(target: ConnectionConfig, *, as_json: bool) -> int:
     if as_json:
         print_json({"quotas": [quota_document(quota) for quota in quotas]})
     else:
-        print_lines(screen_lines(QUOTA_COLUMNS, quota_rows(quotas, lambda _: True)))
-    return Exit.DONE
+        print_lines(screen_table_lines(QUOTA_COLUMNS, quota_rows(quotas, lambda _: True)))
+    return ExitCode.DONE
 
 
 def quota_document(quota: Quota) -> dict[str, Any]:

@@ -8,13 +8,13 @@ from typing import Any, Final
 import click
 
 from ktui.tui.cli.amounts import Speed
-from ktui.tui.cli.help_pages import Command
+from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.log import start_log
 from ktui.tui.cli.log_options import log_options
 from ktui.tui.cli.options import ascii_option
 from ktui.tui.cli.screens import RECORDED
 
-WORDS: Final = (
+GREETING: Final = (
     "Recorded incident: broker 2 dies in 5s, then a controller dies. Broker 3 hangs, then all recover. Keys: "
     "! next problem, p pause, < > speed, ? help, q quit."
 )
@@ -22,7 +22,7 @@ SCREENS: Final = tuple(name for name in RECORDED if name not in ("groups", "conn
 """The screens that the demo has data for. Its cluster has no groups or connectors."""
 
 
-@click.command(cls=Command)
+@click.command(cls=CliCommand)
 @click.option(
     "--speed",
     type=Speed(0.25, 1024),
@@ -46,4 +46,4 @@ def demo(**given: Any) -> int:
     from ktui.tui.cli.recordings.replay import play
 
     path = Path(recordings.__file__).with_name("demo.ktui")
-    return play(Recording(path), given, is_demo=True, greeting=WORDS)
+    return play(Recording(path), given, is_demo=True, greeting=GREETING)

@@ -12,24 +12,24 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.typed.duration_text import duration_text
-from ktui.adapters.typed.sizes import size_bytes
+from ktui.adapters.typed.duration_text import format_exact_duration
+from ktui.adapters.typed.sizes import parse_size_bytes
 from ktui.tui.cli.amounts import Seconds
 from ktui.tui.cli.connect_option import connect_option, with_connect
 from ktui.tui.cli.exits import run_command, write_error
-from ktui.tui.cli.help_pages import Command
+from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import MODE_WORD
+from ktui.tui.text.words import MODE_LABELS
 
 if TYPE_CHECKING:
-    from ktui.adapters.recordings.recorder import Progress
-    from ktui.adapters.recordings.writer import Store
+    from ktui.adapters.recordings.recorder import RecorderProgress
+    from ktui.adapters.recordings.writer import RecordingStore
 
-TELL_S: Final = 3_600.0
-LEAST_BYTES: Final = 1_000_000
-FILE_BYTES: Final = "1G"
+REPORT_INTERVAL_S: Final = 3_600.0
+MIN_SIZE_BYTES: Final = 1_000_000
+DEFAULT_FILE_SIZE: Final = "1G"
 
 
 def _parse_max_size(_: click.Context, __: click.Parameter, text: str | None) -> int | None:
@@ -37,15 +37,15 @@ def _parse_max_size(_: click.Context, __: click.Parameter, text: str | None) -> 
     if text is None:
         return None
     try:
-        size = size_bytes(text)
+        size = parse_size_bytes(text)
     except ValueError:
         raise click.BadParameter(f"{text!r} is not a valid size. Use a value such as 500M or 2G") from None
-    if size < LEAST_BYTES:
+    if size < MIN_SIZE_BYTES:
         raise click.BadParameter("must be at least 1M")
     return size
 
 
-@click.command(cls=Command)
+@click.command(cls=CliCommand)
 @click.argument("typed", metavar="FILE|DIR/", type=click.Path())
 @click.option(
     "--max-size",
@@ -89,39 +89,43 @@ def record(
     To record for weeks, specify DIR/. ktui then starts a new file every hour, in a subdirectory named after the
     cluster. Open these recordings in the console with :earlier.
     """
-    from ktui.tui.cli.console import address_of
+    from ktui.tui.cli.console import primary_address
 
     require_address(target)
     target = with_connect(target, connect)
-    name = target.name or address_of(target)
+    name = target.name or primary_address(target)
     file = _create_store(typed, name, limit_bytes, keep_s)
     run_command(lambda: _run_recording(target, file, name, for_s))
 
 
-def _create_store(destination: str, name: str, limit_bytes: int | None, keep_s: float | None) -> Store:
+def _create_store(
+    destination: str, name: str, limit_bytes: int | None, keep_s: float | None
+) -> RecordingStore:
     """Return a recording directory or a recording file, depending on the path.
 
     Raises UsageError if `--keep` is used with a file.
     """
-    from ktui.adapters.recordings.folders.places import folder_in
-    from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
+    from ktui.adapters.recordings.folders.places import cluster_directory
+    from ktui.adapters.recordings.folders.writer import RecordingDirectory, RecordingRetention
     from ktui.adapters.recordings.writer import RecordingFile
 
     if destination.endswith(os.sep) or os.path.isdir(destination):  # noqa: PTH112 - "" is not a folder
-        defaults = Keeping()
-        return RecordingFolder(
-            folder_in(Path(destination), name),
-            Keeping(keep_s or defaults.seconds, limit_bytes or defaults.bytes),
+        defaults = RecordingRetention()
+        return RecordingDirectory(
+            cluster_directory(Path(destination), name),
+            RecordingRetention(keep_s or defaults.seconds, limit_bytes or defaults.bytes),
         )
     if keep_s is not None:
         raise click.UsageError(
             f"--keep requires a directory. To create a directory, use {shlex.quote(destination + os.sep)} "
             "(with the trailing slash)"
         )
-    return RecordingFile(Path(destination), limit_bytes=limit_bytes or size_bytes(FILE_BYTES))
+    return RecordingFile(Path(destination), limit_bytes=limit_bytes or parse_size_bytes(DEFAULT_FILE_SIZE))
 
 
-async def _run_recording(target: ConnectionConfig, store: Store, name: str, for_s: float | None) -> int:
+async def _run_recording(
+    target: ConnectionConfig, store: RecordingStore, name: str, for_s: float | None
+) -> int:
     """Record the cluster until `for_s` has passed or the command is interrupted, and print progress."""
     from ktui.adapters.recordings.session import recording_session
 
@@ -147,13 +151,13 @@ async def _run_recording(target: ConnectionConfig, store: Store, name: str, for_
 class _RecordingReporter:
     """A progress reporter that prints the recording's size once an hour, and errors as soon as they occur."""
 
-    def __init__(self, file: Store) -> None:
+    def __init__(self, file: RecordingStore) -> None:
         self._store = file
         self._reported_at = time.monotonic()
         self._error: str | None = None
         self._has_given_up = False
 
-    def update(self, progress: Progress, error: str | None, *, has_given_up: bool = False) -> None:
+    def update(self, progress: RecorderProgress, error: str | None, *, has_given_up: bool = False) -> None:
         """Print any change in the error state, and the size if a report is due. Called once per second."""
         current_error = f"cannot write the recording: {progress.failed}" if progress.failed else error
         if (current_error is None) is not (self._error is None):
@@ -164,7 +168,7 @@ class _RecordingReporter:
                 "authentication failed three times. ktui will retry when the credentials file changes"
             )
         self._has_given_up = has_given_up
-        if time.monotonic() - self._reported_at >= TELL_S:
+        if time.monotonic() - self._reported_at >= REPORT_INTERVAL_S:
             self._reported_at = time.monotonic()
             dropped = (
                 f", {_format_size(progress.dropped_bytes)} of old data dropped"
@@ -174,16 +178,16 @@ class _RecordingReporter:
             _print_timestamped(f"{self._store.path}: {_format_size(progress.bytes)}{dropped}")
 
 
-def _start_message(snapshot: ClusterSnapshot, store: Store, for_s: float | None) -> str:
+def _start_message(snapshot: ClusterSnapshot, store: RecordingStore, for_s: float | None) -> str:
     """Return the message that says which cluster is recorded, where to and for how long."""
     brokers = counted(len(snapshot.brokers), "broker")
     verb = "recording to" if store.earlier_ends_at is None else "appending to"
-    cluster = f"cluster {snapshot.cluster_id or 'with unknown ID'} ({MODE_WORD[snapshot.mode]}, {brokers})"
-    until = "until interrupted" if for_s is None else f"for {duration_text(round(for_s * 1000))}"
+    cluster = f"cluster {snapshot.cluster_id or 'with unknown ID'} ({MODE_LABELS[snapshot.mode]}, {brokers})"
+    until = "until interrupted" if for_s is None else f"for {format_exact_duration(round(for_s * 1000))}"
     return f"{cluster}: {verb} {store.path}, at most {_format_size(store.limit_bytes)}, {until}"
 
 
-def _end_message(store: Store, seconds: float) -> str:
+def _end_message(store: RecordingStore, seconds: float) -> str:
     """Return the message that gives the recording's duration and size, and the command to replay it."""
     minutes, rest = divmod(int(seconds), 60)
     hours, minutes = divmod(minutes, 60)

@@ -9,33 +9,33 @@ import click
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.amounts import Speed
-from ktui.tui.cli.exits import Exit, complain
-from ktui.tui.cli.help_pages import Command
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.log import start_log
 from ktui.tui.cli.log_options import log_options
 from ktui.tui.cli.options import ascii_option
 from ktui.tui.cli.printing import print_lines
 from ktui.tui.cli.screens import RECORDED
 from ktui.tui.tty import terminal
-from ktui.tui.tty.charset import charset_for
+from ktui.tui.tty.charset import detect_charset
 
 if TYPE_CHECKING:
     from ktui.adapters.recordings.player import Player
     from ktui.adapters.recordings.tape import Tape
-    from ktui.tui.text.times import Times
+    from ktui.tui.text.times import TimeFormatter
 
-PROBLEMS_PRINTED: Final = 20
+MAX_TEXT_PROBLEMS: Final = 20
 LEAD_S: Final = 5.0
 """How long before the first problem the demo starts."""
 BEFORE_END_S: Final = 300.0
 """How long before its end a directory of recordings starts to play. It may span weeks, so its start is rarely
 of interest.
 """
-OLD_S: Final = 5.0
+STALE_AFTER_S: Final = 5.0
 """The age at which recorded state no longer counts as the state at the requested time."""
 
 
-@click.command(cls=Command)
+@click.command(cls=CliCommand)
 @click.argument("path", metavar="[FILE|DIR]", required=False, type=click.Path(path_type=Path))
 @click.option(
     "--metadata-log",
@@ -91,17 +91,17 @@ def replay(path: Path | None, folder: Path | None, **given: Any) -> int:
 def _open_tape(path: Path | None, folder: Path | None) -> Tape:
     """Open the source to replay: a recording file, a directory of recordings or a metadata log directory."""
     if path is not None and path.is_dir():
-        from ktui.adapters.recordings.folders.tape import tape_of
+        from ktui.adapters.recordings.folders.tape import open_directory_tape
 
-        return tape_of(path)
+        return open_directory_tape(path)
     if path is not None:
         from ktui.adapters.recordings.recording import Recording
 
         return Recording(path)
-    from ktui.adapters.recordings.metadata_folder import MetadataFolder
+    from ktui.adapters.recordings.metadata_folder import MetadataLogTape
 
     assert folder is not None
-    return MetadataFolder(folder)
+    return MetadataLogTape(folder)
 
 
 def play(
@@ -120,10 +120,10 @@ def play(
     from ktui.adapters.recordings.player import Player
 
     player = Player(tape)
-    if terminal.refusal() is not None:
+    if terminal.unsupported_terminal_reason() is not None:
         return _print_recorded_status(player, given)
     if is_demo:
-        go_before_the_problem(player)
+        seek_before_first_problem(player)
     elif before_end_s is not None and given.get("begin") is None:
         player.seek(tape.ends_at - before_end_s, with_past=False)
     else:
@@ -131,7 +131,7 @@ def play(
     return _run_replay_console(player, given, loops=is_demo, greeting=greeting)
 
 
-def go_before_the_problem(player: Player) -> None:
+def seek_before_first_problem(player: Player) -> None:
     """Seek to shortly before the first problem, so that the viewer sees it happen."""
     while player.find_next_problem() is None:
         pass
@@ -140,36 +140,41 @@ def go_before_the_problem(player: Player) -> None:
 
 def _print_recorded_status(player: Player, given: dict[str, Any]) -> int:
     """Print the cluster status at `--from` or at the end of the recording, and return the exit code."""
-    from ktui.adapters.live.problems import ProblemWatch
+    from ktui.adapters.live.problems import ProblemDetector
     from ktui.adapters.recordings.shown.views import UNREADABLE
-    from ktui.tui.cli.cluster.status import verdict
+    from ktui.tui.cli.cluster.status import health_exit_code
     from ktui.tui.cli.cluster.status_text import status_lines
-    from ktui.tui.cli.cluster.status_wrong import wrong_lines
+    from ktui.tui.cli.cluster.status_wrong import problem_list_lines
     from ktui.tui.text.formats import age
-    from ktui.tui.text.times import Times
+    from ktui.tui.text.times import TimeFormatter
 
-    tape, times = player.tape, Times(is_utc=True)
+    tape, times = player.tape, TimeFormatter(is_utc=True)
     range_note = _seek_to_start(player, given, times, otherwise=tape.ends_at, with_past=True)
     if range_note:
-        complain(f"note: {range_note}")
+        print_error(f"note: {range_note}")
     begins, ends, position = (
         times.to_datetime(at).isoformat(timespec="seconds")
         for at in (tape.begins_at, tape.ends_at, player.at)
     )
     lines = [f"Recording   {begins} to {ends}, showing {position}"]
     silent_s = player.silent_s or 0.0
-    if silent_s >= OLD_S:
+    if silent_s >= STALE_AFTER_S:
         lines.append(
             f"            No data was received at that time. The state below is from {age(silent_s)} earlier."
         )
     problems = player.shown.problems()
     if problems is None:
-        problems = ProblemWatch().check(player.snapshot, connectors=player.shown.connectors(), now=player.at)
-    code = verdict(player.snapshot, problems)
-    if _report_damage(player) or silent_s >= OLD_S or UNREADABLE in problems.not_known:
-        code = max(code, Exit.UNHEALTHY)
-    lines += ["", *wrong_lines(problems, player.at, limit=PROBLEMS_PRINTED, passes=code is Exit.DONE)]
-    lines += status_lines(player.snapshot, limit=PROBLEMS_PRINTED, is_replay=True)
+        problems = ProblemDetector().check(
+            player.snapshot, connectors=player.shown.connectors(), now=player.at
+        )
+    code = health_exit_code(player.snapshot, problems)
+    if _report_damage(player) or silent_s >= STALE_AFTER_S or UNREADABLE in problems.not_known:
+        code = max(code, ExitCode.UNHEALTHY)
+    lines += [
+        "",
+        *problem_list_lines(problems, player.at, limit=MAX_TEXT_PROBLEMS, passes=code is ExitCode.DONE),
+    ]
+    lines += status_lines(player.snapshot, limit=MAX_TEXT_PROBLEMS, is_replay=True)
     print_lines(lines)
     return code
 
@@ -178,14 +183,14 @@ def _report_damage(player: Player) -> bool:
     """Print any known damage and skipped events, and return whether data within the recording is lost."""
     tape = player.tape
     if tape.damage is not None:
-        complain(tape.damage)
+        print_error(tape.damage)
     if player.unknown:
-        complain(f"skipped {player.unknown} events of types that this version of ktui does not support")
+        print_error(f"skipped {player.unknown} events of types that this version of ktui does not support")
     return tape.is_damaged
 
 
 def _seek_to_start(
-    player: Player, given: dict[str, Any], times: Times, *, otherwise: float, with_past: bool
+    player: Player, given: dict[str, Any], times: TimeFormatter, *, otherwise: float, with_past: bool
 ) -> str:
     """Seek to the time in `--from`, or to `otherwise` if that option is absent.
 
@@ -195,37 +200,37 @@ def _seek_to_start(
     if text is None:
         player.seek(otherwise, with_past=with_past)
         return ""
-    from ktui.adapters.recordings.playing import Playing
-    from ktui.tui.text.replay import beyond, moment_of
+    from ktui.adapters.recordings.playing import PlaybackStatus
+    from ktui.tui.text.replay import out_of_range_message, parse_seek_target
 
     tape = player.tape
     counted_from = tape.begins_at if text.strip().startswith("+") else tape.ends_at
-    playing = Playing(counted_from, tape.begins_at, tape.ends_at)
+    playing = PlaybackStatus(counted_from, tape.begins_at, tape.ends_at)
     try:
-        at = moment_of(text, playing, times)
+        at = parse_seek_target(text, playing, times)
     except ValueError as error:
         raise ConfigError(f"--from: {error}") from None
     player.seek(at, with_past=with_past)
-    return beyond(at, playing, times)
+    return out_of_range_message(at, playing, times)
 
 
 def _run_replay_console(player: Player, given: dict[str, Any], *, loops: bool, greeting: str) -> int:
     """Run the console on the player until the user quits, then exit the process."""
-    from ktui.tui.cli.console import leave_console
+    from ktui.tui.cli.console import exit_console
     from ktui.tui.profiles.config import read_config
-    from ktui.tui.text.times import Times
+    from ktui.tui.text.times import TimeFormatter
     from ktui.tui.tty.splash import first_frame
 
     config = read_config()
-    times = Times(bool(given.get("utc")) or config.uses_utc)
+    times = TimeFormatter(bool(given.get("utc")) or config.uses_utc)
     range_note = _seek_to_start(player, given, times, otherwise=player.at, with_past=False)
     terminal.prepare()
-    terminal.favour_the_screen()
-    with first_frame(player.tape.name, "loading…", charset_for(config.wants_ascii)):
+    terminal.tune_for_responsiveness()
+    with first_frame(player.tape.name, "loading…", detect_charset(config.wants_ascii)):
         from ktui.adapters.recordings.replay_feed import ReplayFeed
         from ktui.tui.application.app import KtuiApp
         from ktui.tui.console.settings import ConsoleSettings
-        from ktui.tui.look.themes import look_of
+        from ktui.tui.look.themes import resolve_appearance
 
         is_running = not given.get("paused")
         feed = ReplayFeed(
@@ -243,9 +248,9 @@ def _run_replay_console(player: Player, given: dict[str, Any], *, loops: bool, g
             first_topic=topic,
             uses_utc=times.is_utc,
             keymap=config.keymap,
-            look=look_of(config),
+            look=resolve_appearance(config),
         )
         app = KtuiApp(feed, settings, player=feed)
     app.run()
     _report_damage(player)
-    leave_console(app, feed)
+    exit_console(app, feed)

@@ -9,10 +9,10 @@ from dataclasses import field
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.operations.produce import Tally
+from ktui.adapters.changes.operations.produce import ProduceProgress
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.records.writing.lines import LONGEST_LINE, InputLines
+from ktui.adapters.records.writing.lines import MAX_LINE_BYTES, LineParser
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.frozen import frozen
 
@@ -30,9 +30,9 @@ class InputRecords:
     backpressure to the writer.
     """
 
-    lines: InputLines
+    lines: LineParser
     read: Callable[[int], bytes] = field(default=partial(os.read, 0))
-    tally: Tally = field(default_factory=Tally)
+    tally: ProduceProgress = field(default_factory=ProduceProgress)
     """The produce tally. Its record size limit bounds how much of a line is buffered."""
 
     async def __aiter__(self) -> AsyncIterator[NewRecord | None]:
@@ -69,13 +69,13 @@ class InputRecords:
         """Raise an error if the buffered line is already too long to become a record."""
         limit = self.tally.limit
         longest = (
-            LONGEST_LINE
+            MAX_LINE_BYTES
             if limit is None
-            else min(LONGEST_LINE, self.lines.max_line_bytes(limit.uncompressed_bytes))
+            else min(MAX_LINE_BYTES, self.lines.max_line_bytes(limit.uncompressed_bytes))
         )
         if len(buffer) <= longest:
             return
-        if limit is None or longest == LONGEST_LINE:
+        if limit is None or longest == MAX_LINE_BYTES:
             raise ConfigError(f"line {line_number} is longer than {longest:,} bytes")
         raise limit.too_large_error(line_number, f"a line of more than {longest:,} bytes")
 

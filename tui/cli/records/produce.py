@@ -6,10 +6,10 @@ from typing import Any
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.records.writing.lines import InputLines, JsonLines, TextLines, parse_header
-from ktui.tui.cli.changes.change_command import ChangeCommand, values_given
+from ktui.adapters.records.writing.lines import JsonLineParser, LineParser, TextLineParser, parse_header
+from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
 from ktui.tui.cli.exits import run_command
-from ktui.tui.cli.records.written_by import Registry
+from ktui.tui.cli.records.written_by import RegistryOptions
 
 produce = ChangeCommand(
     "produce",
@@ -23,26 +23,26 @@ produce = ChangeCommand(
     With --schema-registry, each line must be JSON. Values are encoded with the latest schema of the subject
     TOPIC-value, and keys with the latest schema of TOPIC-key if that subject exists.
     """,
-    runs="records.produce.produce_as_given",
+    runs="records.produce.handle_produce",
 )
 
 
-def produce_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
+def handle_produce(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui produce` with the parsed options, and exit the process."""
     from ktui.adapters.changes.operations.produce import ProduceOperation
     from ktui.tui.cli.records.producing import produce_lines
 
-    values = values_given(ProduceOperation(), given)
+    values = parse_field_values(ProduceOperation(), given)
     topic, largest, url, message, in_headers = map(
         values.pop, ("topic", "largest_record", "schema_registry", "message", "names_in_headers")
     )
     subjects = values.pop("key_subject"), values.pop("value_subject")
-    lines = lines_of(**values)
+    lines = build_line_parser(**values)
     if url is None and (message is not None or in_headers):
         raise ConfigError("--message and --schema-in-headers require --schema-registry")
     if url is None and any(subjects):
         raise ConfigError("--key-subject and --value-subject require --schema-registry")
-    registry = None if url is None else Registry(url, message, in_headers, *subjects)
+    registry = None if url is None else RegistryOptions(url, message, in_headers, *subjects)
     run_command(
         lambda: produce_lines(
             target, topic, lines, largest_record=largest, as_json=values["as_json"], by=registry
@@ -50,7 +50,7 @@ def produce_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
     )
 
 
-def lines_of(
+def build_line_parser(
     *,
     as_json: bool,
     key: str | None,
@@ -61,7 +61,7 @@ def lines_of(
     keep_timestamp: bool,
     keep_bytes: bool = False,
     null_marker: str | None = None,
-) -> InputLines:
+) -> LineParser:
     """Return the parser that turns input lines into records. Raises ConfigError if the options conflict."""
     key_bytes = None if key is None else _encode_argument(key)
     parsed_headers = tuple(map(parse_header, headers))
@@ -76,7 +76,7 @@ def lines_of(
             )
         if keep_partition and partition is not None:
             raise ConfigError("--partition and --keep-partition cannot be used together")
-        return JsonLines(
+        return JsonLineParser(
             key_bytes,
             parsed_headers,
             partition,
@@ -92,7 +92,7 @@ def lines_of(
             raise ConfigError("--key-separator must not be empty")
     separator = None if key_separator is None else _encode_argument(key_separator.replace(r"\t", "\t"))
     null = None if null_marker is None else _encode_argument(null_marker)
-    return TextLines(key_bytes, separator, parsed_headers, partition, keep_bytes, null=null)
+    return TextLineParser(key_bytes, separator, parsed_headers, partition, keep_bytes, null=null)
 
 
 def _encode_argument(text: str) -> bytes:

@@ -12,20 +12,20 @@ import click
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.records.filters import conditions
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.filters.filter_terms import of_trace
-from ktui.adapters.records.filters.filter_text import compiled, parse_filter, partitions_of
+from ktui.adapters.records.filters.filter_terms import trace_condition
+from ktui.adapters.records.filters.filter_text import compile_regex, parse_filter, parse_partition_list
 from ktui.adapters.records.keys import KeyFormat, key_bytes
-from ktui.adapters.records.tail_spec import POLITE_BYTES_PER_S, Isolation, TailSpec
+from ktui.adapters.records.tail_spec import DEFAULT_BYTES_PER_S, Isolation, TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LATEST, parse_start
 from ktui.tui.cli.amounts import Bytes
 from ktui.tui.cli.exits import run_command
-from ktui.tui.cli.help_pages import Command
+from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import connection_options, require_address
 
 T = TypeVar("T")
 
 
-@click.command(cls=Command)
+@click.command(cls=CliCommand)
 @click.argument("topics", metavar="TOPIC...", nargs=-1, required=True)
 @click.option("--key", metavar="KEY", help="Show only records with exactly this key.")
 @click.option(
@@ -77,7 +77,7 @@ T = TypeVar("T")
     "bytes_per_s",
     type=Bytes(min=1),
     metavar="SIZE",
-    help=f"Limit the total read rate across all brokers.  [default: {POLITE_BYTES_PER_S:,} with -f, "
+    help=f"Limit the total read rate across all brokers.  [default: {DEFAULT_BYTES_PER_S:,} with -f, "
     "otherwise unlimited]",
 )
 @click.option("-f", "--follow", "follows", is_flag=True, help="Keep waiting for new records.")
@@ -126,14 +126,14 @@ def tail(
 
     require_address(target)
     if schema_registry:
-        from ktui.adapters.records.decoding.schemas import checked_address
+        from ktui.adapters.records.decoding.schemas import validate_registry_url
 
-        target = replace(target, schema_registry=checked_address(schema_registry))
-    spec, key_form = spec_of(topic=",".join(topics), **given), TextForm(given["key_format"])
+        target = replace(target, schema_registry=validate_registry_url(schema_registry))
+    spec, key_form = build_tail_spec(topic=",".join(topics), **given), TextForm(given["key_format"])
     run_command(lambda: tail_topic(target, spec, as_json=as_json, key_form=key_form))
 
 
-def spec_of(
+def build_tail_spec(
     *,
     topic: str,
     key: str | None,
@@ -158,7 +158,7 @@ def spec_of(
     record_filter = Filter()
     if partitions:
         record_filter = record_filter.intersect(
-            Filter((), _parse_option(partitions_of, ",".join(partitions)))
+            Filter((), _parse_option(parse_partition_list, ",".join(partitions)))
         )
     if key is not None:
         record_filter = record_filter.intersect(
@@ -166,10 +166,10 @@ def spec_of(
         )
     if key_regex is not None:
         record_filter = record_filter.intersect(
-            Filter((conditions.KeyMatches(_parse_option(compiled, key_regex)),))
+            Filter((conditions.KeyMatches(_parse_option(compile_regex, key_regex)),))
         )
     if trace is not None:
-        record_filter = record_filter.intersect(Filter((_parse_option(of_trace, trace),)))
+        record_filter = record_filter.intersect(Filter((_parse_option(trace_condition, trace),)))
     for text in where:
         record_filter = record_filter.intersect(_parse_option(parse_filter, text, now_ms))
     if record_filter.contradiction is not None:
@@ -182,7 +182,7 @@ def spec_of(
         follows=follows,
         reads_all_partitions=all_partitions,
         max_records=most,
-        bytes_per_s=bytes_per_s or (POLITE_BYTES_PER_S if follows else None),
+        bytes_per_s=bytes_per_s or (DEFAULT_BYTES_PER_S if follows else None),
         isolation=Isolation(isolation),
     )
 

@@ -12,13 +12,13 @@ from typing import Final, Protocol
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.tail_view import TailSnapshot
 from ktui.aliases import method_aliases
-from ktui.tui.cli.exits import note, write_error
-from ktui.tui.lists.search_words import estimate, how_far
+from ktui.tui.cli.exits import print_note, write_error
+from ktui.tui.lists.search_words import describe_search_estimate, describe_search_progress
 
 _POLL_INTERVAL_S: Final = 0.5
 
 
-class Reading(Protocol):
+class ActiveTail(Protocol):
     """A running tail or multi-topic search."""
 
     @property
@@ -31,7 +31,7 @@ class Reading(Protocol):
 
 
 @method_aliases(of="track", out_of_the_way="hidden", tell="update")
-class Progress:
+class SearchProgress:
     """A progress display for long searches on standard error. The line that updates in place appears only on a
     terminal.
     """
@@ -43,7 +43,7 @@ class Progress:
         self._line_length = 0
 
     @asynccontextmanager
-    async def track(self, reading: Reading) -> AsyncIterator[None]:
+    async def track(self, reading: ActiveTail) -> AsyncIterator[None]:
         """Show the progress of the tail while the block runs."""
         poll_task = asyncio.create_task(self._poll(reading))
         try:
@@ -62,7 +62,7 @@ class Progress:
         finally:
             self._is_hidden = False
 
-    async def _poll(self, reading: Reading) -> None:
+    async def _poll(self, reading: ActiveTail) -> None:
         """Update the display periodically, if it is enabled."""
         while self._is_enabled:
             await asyncio.sleep(_POLL_INTERVAL_S)
@@ -74,11 +74,11 @@ class Progress:
         """
         if self._is_hidden or view.spec.filter.matches_all:
             return
-        if not self._is_long and (estimate_text := estimate(view)) is not None:
+        if not self._is_long and (estimate_text := describe_search_estimate(view)) is not None:
             self._is_long = True
-            note(f"{estimate_text}; press ctrl+c to stop")
+            print_note(f"{estimate_text}; press ctrl+c to stop")
         if self._is_long and sys.stderr.isatty():
-            progress_text = how_far(view)
+            progress_text = describe_search_progress(view)
             self._overwrite_line(
                 "" if progress_text is None else f"{progress_text}, {view.counts.matched:,} found"
             )

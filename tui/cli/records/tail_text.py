@@ -10,7 +10,7 @@ from ktui.adapters.records.decoding.plain import read_as
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_view import StopReason, TailSnapshot
 from ktui.aliases import method_aliases
-from ktui.tui.lists.search_words import SINCE_WIDTH, partitions_searched, time_since
+from ktui.tui.lists.search_words import SINCE_WIDTH, describe_search_scope, format_time_delta
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.words import ABSENT, EMPTY
 
@@ -24,7 +24,7 @@ _MAX_DISPLAY_CHARS: Final = 4_000
 
 
 @method_aliases(of="cells_for")
-class Between:
+class MultiTopicColumns:
     """The extra columns for output from several topics: the time since the previous record, and the topic."""
 
     def __init__(self) -> None:
@@ -34,7 +34,7 @@ class Between:
     def cells_for(self, record: Record) -> list[str]:
         """Return the two cells for a record, and remember its timestamp for the next one."""
         since, self._previous_timestamp = (
-            time_since(self._previous_timestamp, record.timestamp),
+            format_time_delta(self._previous_timestamp, record.timestamp),
             record.timestamp,
         )
         return [f"{since:>{SINCE_WIDTH}}", f"{safe(record.topic):<{self.topic_width}}"]
@@ -45,7 +45,7 @@ def record_line(
     width: int | None,
     decoder: Decoder | None = None,
     key_form: TextForm = TextForm.TEXT,
-    between: Between | None = None,
+    between: MultiTopicColumns | None = None,
 ) -> str:
     """Format a record as `time  p4  182711  key  {headers}  value`, cut to `width` unless that is None.
 
@@ -66,7 +66,7 @@ def record_line(
     return line + "\n"
 
 
-def summary(view: TailSnapshot, stopped: StopReason) -> str:
+def tail_summary(view: TailSnapshot, stopped: StopReason) -> str:
     """Return a summary of how much was read, whether the result is complete and why reading stopped."""
     counts = view.counts
     parts = [f"scanned {counts.seen:,}, matched {counts.matched:,}"]
@@ -91,7 +91,7 @@ def _describe_partitions_read(view: TailSnapshot) -> str:
     if view.topics:
         by_key = any(topic.evidence.partition is not None for topic in view.topics)
         explanation = " (inferred from sampled keys; use --all-partitions to be certain)" if by_key else ""
-        return f"{partitions_searched(view)}{explanation}"
+        return f"{describe_search_scope(view)}{explanation}"
     read, evidence = view.partitions_read, view.evidence
     text = f"{len(read)} of {len(view.places)} partitions"
     if evidence.partition is not None:

@@ -18,22 +18,22 @@ from typing import TYPE_CHECKING, Final
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.decoded_text import TextForm
-from ktui.adapters.live.broker_lookup import reach
-from ktui.adapters.records.filters.doubts import doubt_of
-from ktui.adapters.records.reading.record_buffer import Handover
-from ktui.adapters.records.reading.start import TailedCluster, handed_over
+from ktui.adapters.live.broker_lookup import create_broker_lookup
+from ktui.adapters.records.filters.doubts import syntax_hint
+from ktui.adapters.records.reading.record_buffer import RecordQueue
+from ktui.adapters.records.reading.start import TailedCluster, stream_tail
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.search.topics import is_several, words_of
+from ktui.adapters.records.search.topics import is_multi_topic, split_topic_list
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Since
 from ktui.adapters.records.tail_view import StopReason
-from ktui.adapters.typed.moments import written
-from ktui.tui.cli.exits import Exit, complain, exit_code_of, write_error
-from ktui.tui.cli.output import Output
+from ktui.adapters.typed.moments import format_timestamp_ms
+from ktui.tui.cli.exits import ExitCode, exit_code_for, print_error, write_error
+from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.cli.records import tail_json, tail_text
-from ktui.tui.cli.records.tail_progress import Progress, Reading
+from ktui.tui.cli.records.tail_progress import ActiveTail, SearchProgress
 from ktui.tui.exports import record_json
-from ktui.tui.lists.search_words import where_found
+from ktui.tui.lists.search_words import describe_topic_matches
 
 if TYPE_CHECKING:
     from ktui.adapters.records.decoding.decoder import Decoder
@@ -46,13 +46,13 @@ _FLUSH_TIMEOUT_S: Final = 1.0
 async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool, key_form: TextForm) -> int:
     """Print records until the tail ends, is interrupted or standard output is closed, and return the exit code."""
     if not as_json:
-        for note in moments_understood(spec):
-            complain(f"note: {note}")
-    brokers, is_search = reach(target), is_several(spec.topic)
-    engine: Reading | None = None
-    output, columns = Output(), tail_text.Between() if is_search else None
+        for note in time_range_notes(spec):
+            print_error(f"note: {note}")
+    brokers, is_search = create_broker_lookup(target), is_multi_topic(spec.topic)
+    engine: ActiveTail | None = None
+    output, columns = AsyncStdout(), tail_text.MultiTopicColumns() if is_search else None
     decoder = _create_decoder(target, spec.topic)
-    progress = Progress(is_wanted=not as_json)
+    progress = SearchProgress(is_wanted=not as_json)
     printer = _RecordPrinter(
         output, _record_formatter(decoder, columns, as_json=as_json, key_form=key_form), decoder
     )
@@ -66,7 +66,7 @@ async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool,
                 with progress.hidden():
                     await printer.print(batch)
             if stdout_closed.done() and engine.view.stopped is None and engine.state.error is None:
-                return Exit.DONE
+                return ExitCode.DONE
             stdout_closed.cancel()
     except asyncio.CancelledError:
         if engine is not None:
@@ -83,46 +83,46 @@ async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool,
 
 def _open_tail(
     cluster: TailedCluster, spec: TailSpec
-) -> AbstractAsyncContextManager[tuple[Reading, Handover]]:
+) -> AbstractAsyncContextManager[tuple[ActiveTail, RecordQueue]]:
     """Return a context manager that runs a tail of one topic, or a search of several, and provides its record queue."""
-    if not is_several(spec.topic):
-        return handed_over(cluster, spec)
-    from ktui.adapters.records.search.start import searched
+    if not is_multi_topic(spec.topic):
+        return stream_tail(cluster, spec)
+    from ktui.adapters.records.search.start import open_search
 
-    return searched(cluster, spec)
+    return open_search(cluster, spec)
 
 
-def _set_topic_width(columns: tail_text.Between | None, engine: Reading) -> None:
+def _set_topic_width(columns: tail_text.MultiTopicColumns | None, engine: ActiveTail) -> None:
     """Size the topic column to the longest topic name, once. The topics are known before the first record arrives."""
     if columns is not None and not columns.topic_width:
         columns.topic_width = max((len(topic.spec.topic) for topic in engine.state.view().topics), default=0)
 
 
-def moments_understood(spec: TailSpec) -> Iterator[str]:
+def time_range_notes(spec: TailSpec) -> Iterator[str]:
     """Yield a note for each time in the options, showing how it was interpreted and in which time zone."""
     if isinstance(spec.start, Since):
         yield f"reading from {spec.start}"
     if spec.filter.since is not None:
-        yield f"showing records at or after {written(spec.filter.since, UTC)}"
+        yield f"showing records at or after {format_timestamp_ms(spec.filter.since, UTC)}"
     if spec.filter.until is not None:
-        yield f"showing records before {written(spec.filter.until, UTC)}"
+        yield f"showing records before {format_timestamp_ms(spec.filter.until, UTC)}"
 
 
-def _finish(engine: Reading, *, as_json: bool) -> int:
+def _finish(engine: ActiveTail, *, as_json: bool) -> int:
     """Print the summary and return the exit code. Raises the tail's error if it failed before reading anything."""
     error, stopped = engine.state.error, engine.view.stopped or StopReason.END
     if error is not None and not (engine.view.counts.seen or engine.view.topics):
         raise error
     if error is not None and as_json:
-        complain(str(error))
+        print_error(str(error))
     _print_summary(engine, stopped, as_json=as_json)
     if error is not None:
-        return exit_code_of(error)
-    return Exit.REFUSED if stopped is StopReason.DELETED else Exit.DONE
+        return exit_code_for(error)
+    return ExitCode.REFUSED if stopped is StopReason.DELETED else ExitCode.DONE
 
 
 def _record_formatter(
-    decoder: Decoder | None, columns: tail_text.Between | None, *, as_json: bool, key_form: TextForm
+    decoder: Decoder | None, columns: tail_text.MultiTopicColumns | None, *, as_json: bool, key_form: TextForm
 ) -> Callable[[Record], str]:
     """Return the function that formats a record as a line of text or JSON."""
     if as_json:
@@ -136,20 +136,20 @@ def _create_decoder(target: ConnectionConfig, topic: str) -> Decoder | None:
     has_schemas = bool(target.schema_registry or target.schema_files)
     if not (target.mask_rules or has_schemas or _may_be_internal(topic)):
         return None
-    from ktui.adapters.dead_letters.masks import LetterMasks
+    from ktui.adapters.dead_letters.masks import DeadLetterMasks
     from ktui.adapters.records.decoding.decoder import Decoder
-    from ktui.adapters.records.decoding.schemas import schemas_of
+    from ktui.adapters.records.decoding.schemas import create_schema_registry
 
     url = target.schema_registry
-    registry = schemas_of(url, target.via, target.trust(url), target.schema_files)
-    return Decoder(registry, LetterMasks(target.mask_rules))
+    registry = create_schema_registry(url, target.via, target.trust(url), target.schema_files)
+    return Decoder(registry, DeadLetterMasks(target.mask_rules))
 
 
 def _may_be_internal(topics: str) -> bool:
     """Return whether the topic names or patterns could select one of Kafka's internal topics."""
     return (
-        any(pattern.startswith("_") for pattern in words_of(topics))
-        if is_several(topics)
+        any(pattern.startswith("_") for pattern in split_topic_list(topics))
+        if is_multi_topic(topics)
         else is_internal_name(topics)
     )
 
@@ -157,7 +157,7 @@ def _may_be_internal(topics: str) -> bool:
 class _RecordPrinter:
     """A printer that writes records to standard output. A slow reader delays the records, but not an interrupt."""
 
-    def __init__(self, output: Output, line: Callable[[Record], str], decoder: Decoder | None) -> None:
+    def __init__(self, output: AsyncStdout, line: Callable[[Record], str], decoder: Decoder | None) -> None:
         self._output = output
         self._format_record = line
         self._decoder = decoder
@@ -177,7 +177,7 @@ class _RecordPrinter:
             await self._output.write_bytes(data)
         self._is_printing = False
 
-    async def print_remaining(self, records: Handover) -> None:
+    async def print_remaining(self, records: RecordQueue) -> None:
         """After an interrupt, print the matches that were waiting for slower topics.
 
         Nothing is printed if a batch was cut short, because the output would then have a gap.
@@ -190,18 +190,18 @@ class _RecordPrinter:
                     await self.print(batch)
 
 
-def _print_summary(engine: Reading, stopped: StopReason, *, as_json: bool) -> None:
+def _print_summary(engine: ActiveTail, stopped: StopReason, *, as_json: bool) -> None:
     """Print the tail's notes and summary to standard error, as text or JSON."""
     view = engine.state.view()
     if as_json:
         write_error(json.dumps(tail_json.summary_document(view, stopped)) + "\n")
         return
     for note in view.notes:
-        complain(note)
+        print_error(note)
     has_no_matches = view.counts.seen and not view.counts.matched
-    filter_hint = doubt_of(view.spec.filter) if has_no_matches else None
+    filter_hint = syntax_hint(view.spec.filter) if has_no_matches else None
     if filter_hint is not None:
-        complain(f"note: {filter_hint}")
-    if (found := where_found(view)) is not None:
-        complain(found)
-    complain(tail_text.summary(view, stopped))
+        print_error(f"note: {filter_hint}")
+    if (found := describe_topic_matches(view)) is not None:
+        print_error(found)
+    print_error(tail_text.tail_summary(view, stopped))

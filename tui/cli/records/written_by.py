@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 
-class Registry(NamedTuple):
+class RegistryOptions(NamedTuple):
     """The options for encoding records with a topic's latest schemas from a registry. `message` names the
     Protobuf message type.
     """

@@ -12,7 +12,7 @@ import click
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.layout import default_data_dir
 from ktui.adapters.sandbox.releases import VERSIONS, exact_version
-from ktui.adapters.sandbox.spec import DEFAULT_BROKERS, Mode, SandboxSpec, Security
+from ktui.adapters.sandbox.spec import DEFAULT_BROKERS, SandboxMode, SandboxSecurity, SandboxSpec
 from ktui.adapters.sandbox.state import load_state
 from ktui.frozen import frozen
 
@@ -22,7 +22,7 @@ _PROPERTY: Final = re.compile(r"([A-Za-z0-9._-]+)\s*=\s*(.*)", re.DOTALL)
 
 
 @frozen
-class Asked:
+class SandboxOptions:
     """The sandbox options from the command line. None means that an option was not given."""
 
     mode: str | None = None
@@ -37,12 +37,12 @@ class Asked:
     combined: bool = False
 
 
-def asked_spec(asked: Asked) -> SandboxSpec:
+def build_sandbox_spec(asked: SandboxOptions) -> SandboxSpec:
     """Build the spec of the sandbox to start. Omitted options keep the values of an existing sandbox in the
     directory.
     """
     version = None if asked.kafka_version is None else exact_version(asked.kafka_version)
-    mode = Mode(asked.mode) if asked.mode else _default_mode(version)
+    mode = SandboxMode(asked.mode) if asked.mode else _default_mode(version)
     data_dir = (asked.data_dir or default_data_dir(mode)).expanduser().resolve()
     state = load_state(data_dir)
     previous = state.spec(data_dir) if state else None
@@ -51,7 +51,7 @@ def asked_spec(asked: Asked) -> SandboxSpec:
     is_same_kind = previous is not None and previous.mode is mode
     brokers = previous.brokers if previous and is_same_kind else DEFAULT_BROKERS
     controllers = previous.controllers if previous and is_same_kind else None
-    security = previous.security if previous and is_same_kind else Security.PLAINTEXT
+    security = previous.security if previous and is_same_kind else SandboxSecurity.PLAINTEXT
     properties = (
         previous.properties
         if previous and is_same_kind and not asked.properties
@@ -70,12 +70,12 @@ def asked_spec(asked: Asked) -> SandboxSpec:
     )
 
 
-def _default_mode(version: str | None) -> Mode:
+def _default_mode(version: str | None) -> SandboxMode:
     """Return KRaft, unless this Kafka version supports only ZooKeeper."""
-    return VERSIONS[version][0] if version else Mode.KRAFT
+    return VERSIONS[version][0] if version else SandboxMode.KRAFT
 
 
-def existing(asked: Asked, progress: Progress) -> list[Sandbox]:
+def existing_sandboxes(asked: SandboxOptions, progress: Progress) -> list[Sandbox]:
     """Return the sandboxes that match the options and have a state file. The list may be empty."""
     return [
         Sandbox.at(directory, progress)
@@ -84,16 +84,16 @@ def existing(asked: Asked, progress: Progress) -> list[Sandbox]:
     ]
 
 
-def to_look_at(asked: Asked, progress: Progress) -> list[Sandbox]:
+def sandboxes_to_show(asked: SandboxOptions, progress: Progress) -> list[Sandbox]:
     """Return the running sandboxes, or else the first stopped one, or else one that has never been started."""
-    found = existing(asked, progress)
+    found = existing_sandboxes(asked, progress)
     running = [sandbox for sandbox in found if sandbox.status().is_running]
-    return running or found[:1] or [Sandbox(asked_spec(asked), progress)]
+    return running or found[:1] or [Sandbox(build_sandbox_spec(asked), progress)]
 
 
-def the_one_with(asked: Asked, node: str, progress: Progress) -> Sandbox:
+def find_sandbox_with_node(asked: SandboxOptions, node: str, progress: Progress) -> Sandbox:
     """Return the sandbox that contains the node. Raises UsageError if there is no sandbox or more than one matches."""
-    found = existing(asked, progress)
+    found = existing_sandboxes(asked, progress)
     running = [sandbox for sandbox in found if sandbox.status().is_running] or found
     candidates = [
         sandbox for sandbox in running if node in {node_status.name for node_status in sandbox.status().nodes}
@@ -107,16 +107,16 @@ def the_one_with(asked: Asked, node: str, progress: Progress) -> Sandbox:
     return candidates[0]
 
 
-def _candidate_directories(options: Asked) -> list[Path]:
+def _candidate_directories(options: SandboxOptions) -> list[Path]:
     """Return the data directories to search: `--data-dir`, or the default directory of each matching mode."""
     if options.data_dir is not None:
         return [options.data_dir.expanduser().resolve()]
-    modes = [Mode(options.mode)] if options.mode else list(Mode)
+    modes = [SandboxMode(options.mode)] if options.mode else list(SandboxMode)
     return [default_data_dir(mode).resolve() for mode in modes]
 
 
-def _parse_security(name: str) -> Security:
-    return next(security for security in Security if security.value.lower() == name)
+def _parse_security(name: str) -> SandboxSecurity:
+    return next(security for security in SandboxSecurity if security.value.lower() == name)
 
 
 def _parse_properties(properties: tuple[str, ...]) -> dict[str, str]:

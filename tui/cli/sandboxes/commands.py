@@ -12,16 +12,22 @@ from typing import Any, Final, TypeVar
 import click
 from click.core import ParameterSource
 
-from ktui.adapters.sandbox.cluster import Sandbox, sandboxes_running
+from ktui.adapters.sandbox.cluster import Sandbox, running_sandboxes
 from ktui.adapters.sandbox.releases import NEWEST, VERSIONS
-from ktui.adapters.sandbox.spec import Fault, Mode, Security
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSecurity
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import with_options
-from ktui.tui.cli.printing import print_lines, tell_change
+from ktui.tui.cli.printing import print_change_result, print_lines
 from ktui.tui.cli.repeated_options import StrictCommand
-from ktui.tui.cli.sandboxes.choice import Asked, asked_spec, existing, the_one_with, to_look_at
-from ktui.tui.cli.sandboxes.prompts import offer_to_end, say, write_traffic
-from ktui.tui.cli.sandboxes.text import as_document, status_lines
+from ktui.tui.cli.sandboxes.choice import (
+    SandboxOptions,
+    build_sandbox_spec,
+    existing_sandboxes,
+    find_sandbox_with_node,
+    sandboxes_to_show,
+)
+from ktui.tui.cli.sandboxes.prompts import offer_to_stop_orphan, print_progress, write_traffic
+from ktui.tui.cli.sandboxes.text import sandbox_document, status_lines
 
 R = TypeVar("R")
 
@@ -32,7 +38,7 @@ _OPTIONS: Final = (
         "--kafka-version",
         metavar="VERSION",
         help=f"Kafka version: {', '.join(VERSIONS)}. You can omit the patch number.  [default: "
-        f"{NEWEST[Mode.KRAFT]}, or {NEWEST[Mode.ZOOKEEPER]} with ZooKeeper]",
+        f"{NEWEST[SandboxMode.KRAFT]}, or {NEWEST[SandboxMode.ZOOKEEPER]} with ZooKeeper]",
     ),
     click.option(
         "--brokers", type=click.IntRange(1, 30), metavar="N", help="Number of brokers.  [default: 3]"
@@ -50,7 +56,7 @@ _OPTIONS: Final = (
     ),
     click.option(
         "--security",
-        type=click.Choice([security.value.lower() for security in Security]),
+        type=click.Choice([security.value.lower() for security in SandboxSecurity]),
         help="Security setup. 'all' adds TLS, mTLS and SASL listeners, with certificates, users and an authorizer.",
     ),
     click.option(
@@ -90,11 +96,11 @@ def _sandbox_options(command: Callable[..., R]) -> Callable[..., R]:
         """Collect the sandbox options into one object and call the command."""
         context = click.get_current_context()
         collected: dict[str, Any] = context.meta.setdefault(__name__, {})
-        for name in (field.name for field in fields(Asked)):
+        for name in (field.name for field in fields(SandboxOptions)):
             if context.get_parameter_source(name) is not ParameterSource.DEFAULT:
                 collected[name] = given[name]
             given.pop(name)
-        return command(asked=Asked(**collected), **given)
+        return command(asked=SandboxOptions(**collected), **given)
 
     return with_options(*_OPTIONS)(wrapper)
 
@@ -102,7 +108,7 @@ def _sandbox_options(command: Callable[..., R]) -> Callable[..., R]:
 @click.group(cls=CommandGroup, invoke_without_command=True)
 @_sandbox_options
 @click.pass_context
-def sandbox(context: click.Context, /, asked: Asked) -> int | None:
+def sandbox(context: click.Context, /, asked: SandboxOptions) -> int | None:
     """Run a local Kafka cluster.
 
     Without a subcommand, this starts a cluster, produces sample records and opens the console. When you quit, it
@@ -118,67 +124,67 @@ def sandbox(context: click.Context, /, asked: Asked) -> int | None:
 
 @sandbox.command(cls=StrictCommand)
 @_sandbox_options
-def up(asked: Asked) -> None:
+def up(asked: SandboxOptions) -> None:
     """Start the sandbox and leave it running.
 
     Does nothing if the sandbox is already running.
     """
-    box = Sandbox(asked_spec(asked), say)
-    offer_to_end(box)
+    box = Sandbox(build_sandbox_spec(asked), print_progress)
+    offer_to_stop_orphan(box)
     status = box.up()
     if status.was_running:
-        say("the sandbox is already running")
+        print_progress("the sandbox is already running")
     if asked.traffic:
         write_traffic(status)
-    tell_change("\n".join(status_lines(box.status())))
+    print_change_result("\n".join(status_lines(box.status())))
 
 
 @sandbox.command(cls=StrictCommand)
 @click.option("--delete", "deletes_data", is_flag=True, help="Also delete the sandbox's data and logs.")
 @_sandbox_options
-def down(asked: Asked, deletes_data: bool) -> None:
+def down(asked: SandboxOptions, deletes_data: bool) -> None:
     """Stop the sandbox.
 
     This also stops a sandbox that another ktui process started. The data is kept for the next `ktui sandbox up`
     unless you add --delete.
     """
-    boxes = existing(asked, say)
+    boxes = existing_sandboxes(asked, print_progress)
     for box in boxes:
         box.down(deletes_data=deletes_data)
-    say("the sandbox is stopped" if boxes else "no sandbox found")
+    print_progress("the sandbox is stopped" if boxes else "no sandbox found")
 
 
 @sandbox.command()
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @_sandbox_options
-def status(asked: Asked, as_json: bool) -> None:
+def status(asked: SandboxOptions, as_json: bool) -> None:
     """Show the sandbox's nodes and addresses.
 
     Offers to stop a sandbox that was left running by a ktui process that has exited.
     """
-    boxes = to_look_at(asked, say)
+    boxes = sandboxes_to_show(asked, print_progress)
     statuses = [box.status() for box in boxes]
     others = [
         directory
-        for directory in sandboxes_running()
+        for directory in running_sandboxes()
         if directory not in {sandbox_status.data_dir for sandbox_status in statuses}
     ]
     if as_json:
-        print_lines((json.dumps(as_document(statuses[0], others), indent=2),))
+        print_lines((json.dumps(sandbox_document(statuses[0], others), indent=2),))
         return
     print_lines(("\n\n".join("\n".join(status_lines(sandbox_status)) for sandbox_status in statuses),))
     if others:
         print_lines(("\nOther running sandboxes (stop them with `ktui sandbox down --data-dir DIR`):",))
         print_lines(f"  {directory}" for directory in others)
     for box in boxes:
-        offer_to_end(box)
+        offer_to_stop_orphan(box)
 
 
 @sandbox.command(cls=StrictCommand)
-@click.argument("action", type=click.Choice([fault.value for fault in Fault]))
+@click.argument("action", type=click.Choice([fault.value for fault in FaultAction]))
 @click.argument("node")
 @_sandbox_options
-def fault(asked: Asked, action: str, node: str) -> None:
+def fault(asked: SandboxOptions, action: str, node: str) -> None:
     """Inject a fault into a sandbox node.
 
     The actions are kill (SIGKILL), hang (SIGSTOP), resume (SIGCONT), stop (SIGTERM) and restart.
@@ -186,15 +192,15 @@ def fault(asked: Asked, action: str, node: str) -> None:
     Use the node names from `ktui sandbox status`, e.g. broker-1, controller-101 or zookeeper-1. A combined node
     uses its broker name.
     """
-    box = the_one_with(asked, node, say)
-    after = box.inject_fault(Fault(action), node)
+    box = find_sandbox_with_node(asked, node, print_progress)
+    after = box.inject_fault(FaultAction(action), node)
     state = next(node_status.state for node_status in after.nodes if node_status.name == node)
-    tell_change(f"{node} is {state}")
+    print_change_result(f"{node} is {state}")
 
 
 def _hide_creation_options(*commands: click.Command) -> None:
     """Hide the options that only affect a new sandbox. They are still accepted, so that scripts can share them."""
-    for_creation = {field.name for field in fields(Asked)} - {"mode", "data_dir"}
+    for_creation = {field.name for field in fields(SandboxOptions)} - {"mode", "data_dir"}
     for command in commands:
         for option in command.params:
             if isinstance(option, click.Option) and option.name in for_creation:

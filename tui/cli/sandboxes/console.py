@@ -21,22 +21,22 @@ from typing import Final
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxStatus
 from ktui.adapters.sandbox.traffic import Traffic
-from ktui.tui.cli.exits import Interrupted
-from ktui.tui.cli.sandboxes.choice import Asked, asked_spec
-from ktui.tui.cli.sandboxes.prompts import offer_to_end, say, write_traffic
+from ktui.tui.cli.exits import SignalError
+from ktui.tui.cli.sandboxes.choice import SandboxOptions, build_sandbox_spec
+from ktui.tui.cli.sandboxes.prompts import offer_to_stop_orphan, print_progress, write_traffic
 
 _TERMINATING_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 _CHILD_GRACE_S: Final = 3.0
 _PARENT_POLL_S: Final = 0.5
 
 
-def run_console_on_sandbox(asked: Asked) -> int:
+def run_console_on_sandbox(asked: SandboxOptions) -> int:
     """Start the sandbox, run the console on it, and stop the sandbox afterwards unless it was already running.
 
     Returns the console's exit code, or 128 plus the number of the signal that interrupted this process.
     """
-    sandbox = Sandbox(asked_spec(asked), say, is_guarded=True)
-    offer_to_end(sandbox)
+    sandbox = Sandbox(build_sandbox_spec(asked), print_progress, is_guarded=True)
+    offer_to_stop_orphan(sandbox)
     was_running = sandbox.status().is_running
     was_interrupted = False
     try:
@@ -48,7 +48,7 @@ def run_console_on_sandbox(asked: Asked) -> int:
                 if _is_terminal()
                 else _print_cluster_status(status, wants_traffic)
             )
-    except Interrupted as interrupted:
+    except SignalError as interrupted:
         was_interrupted = True
         return interrupted.code
     finally:
@@ -90,7 +90,7 @@ def _run_console_process(status: SandboxStatus, wants_traffic: bool) -> int:
     child = subprocess.Popen([sys.executable, "-m", __name__, *addresses])
     try:
         return _wait_for_exit(child)
-    except Interrupted as interrupted:
+    except SignalError as interrupted:
         child.send_signal(signal.SIGHUP if interrupted.code == 128 + signal.SIGHUP else signal.SIGTERM)
         with contextlib.suppress(subprocess.TimeoutExpired):
             child.wait(_CHILD_GRACE_S)
@@ -117,10 +117,10 @@ def _wait_for_exit(child: subprocess.Popen[bytes]) -> int:
 
 
 def _raise_on_signals() -> AbstractContextManager[None]:
-    """Return a context manager in which SIGINT, SIGTERM and SIGHUP raise `Interrupted`."""
+    """Return a context manager in which SIGINT, SIGTERM and SIGHUP raise `SignalError`."""
 
     def interrupt(number: int, _: FrameType | None) -> None:
-        raise Interrupted(number)
+        raise SignalError(number)
 
     return _signal_handlers(interrupt)
 

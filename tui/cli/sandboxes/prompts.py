@@ -8,11 +8,11 @@ import click
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxStatus
-from ktui.tui.cli.exits import complain
+from ktui.tui.cli.exits import print_error
 from ktui.tui.cli.sandboxes.text import down_command
 
 
-def offer_to_end(box: Sandbox) -> None:
+def offer_to_stop_orphan(box: Sandbox) -> None:
     """Offer to stop a sandbox whose owning process has exited. Without a terminal, only print how to stop it."""
     status = box.status()
     if not status.is_orphaned:
@@ -22,18 +22,20 @@ def offer_to_end(box: Sandbox) -> None:
         if click.confirm(f"{message}. Stop it now?", default=True, err=True):
             box.down()
         return
-    say(f"{message}. Stop it with `{down_command(status.data_dir)}`")
+    print_progress(f"{message}. Stop it with `{down_command(status.data_dir)}`")
 
 
 def write_traffic(status: SandboxStatus) -> None:
     """Produce a few hundred sample records to the sandbox."""
     from ktui.adapters.sandbox.traffic import write_burst
 
-    say("producing sample records")
+    print_progress("producing sample records")
     count = write_burst(status.bootstrap_servers, status.broker_count)
-    say(f"produced {count} records. For continuous traffic, run `ktui sandbox` and keep its console open")
+    print_progress(
+        f"produced {count} records. For continuous traffic, run `ktui sandbox` and keep its console open"
+    )
 
 
-def say(sentence: str) -> None:
+def print_progress(sentence: str) -> None:
     """Print a progress message to standard error."""
-    complain(sentence)
+    print_error(sentence)

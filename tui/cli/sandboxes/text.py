@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from ktui.adapters.sandbox.spec import SandboxStatus, Way
+from ktui.adapters.sandbox.spec import ConnectionMethod, SandboxStatus
 
 
 def status_lines(status: SandboxStatus) -> list[str]:
@@ -28,7 +28,7 @@ def status_lines(status: SandboxStatus) -> list[str]:
     return lines
 
 
-def as_document(status: SandboxStatus, others: Sequence[Path]) -> dict[str, Any]:
+def sandbox_document(status: SandboxStatus, others: Sequence[Path]) -> dict[str, Any]:
     """Return the JSON output of `ktui sandbox status`. `others` lists the directories of other running sandboxes."""
     return {
         "mode": status.mode.value,
@@ -64,7 +64,7 @@ def as_document(status: SandboxStatus, others: Sequence[Path]) -> dict[str, Any]
     }
 
 
-def _listener_args(listener: Way) -> list[str]:
+def _listener_args(listener: ConnectionMethod) -> list[str]:
     """Return the command-line arguments that connect to one secured listener."""
     return ["-b", listener.bootstrap_servers, "-c", shlex.quote(str(listener.command_config))]
 

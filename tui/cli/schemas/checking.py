@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from typing import Any
 
 from ktui.adapters.common.text_files import read_text
-from ktui.adapters.schemas.check import Candidate, SchemaCheck
-from ktui.adapters.schemas.check import check as check_schema
-from ktui.adapters.schemas.references import read_uses
-from ktui.adapters.schemas.subjects import SubjectRegistry, in_thread
-from ktui.tui.cli.exits import Exit
+from ktui.adapters.schemas.check import CandidateSchema, SchemaCheck
+from ktui.adapters.schemas.check import check_compatibility as check_schema
+from ktui.adapters.schemas.references import parse_references
+from ktui.adapters.schemas.subjects import SubjectRegistry, call_registry
+from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.text.sanitise import safe
 
@@ -28,17 +28,19 @@ async def check(
     text = read_text(file)
 
     def run_check() -> SchemaCheck:
-        return check_schema(registry, subject, Candidate(text, kind, read_uses(registry, references)))
+        return check_schema(
+            registry, subject, CandidateSchema(text, kind, parse_references(registry, references))
+        )
 
-    outcome = await in_thread(run_check)
+    outcome = await call_registry(run_check)
     if as_json:
         print_json(outcome_document(subject, outcome))
     else:
-        print_lines((safe(sentence(subject, file, outcome)),))
-    return Exit.DONE if outcome.broken_with is None else Exit.REFUSED
+        print_lines((safe(check_result_message(subject, file, outcome)),))
+    return ExitCode.DONE if outcome.broken_with is None else ExitCode.REFUSED
 
 
-def sentence(subject: str, file: str, outcome: SchemaCheck) -> str:
+def check_result_message(subject: str, file: str, outcome: SchemaCheck) -> str:
     """Return a sentence that states whether the file is compatible with the subject, and if not, why."""
     if outcome.rule is None:
         return f"Subject {subject} does not exist yet, so {file} needs no compatibility check."

@@ -10,7 +10,7 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
-from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand, values_given
+from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand, parse_field_values
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options
@@ -115,7 +115,7 @@ class _SchemaChangeCommand(ChangeCommand):
     def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
         """Create the registry client and run the command with the given options."""
         values = {
-            **values_given(operation, given),
+            **parse_field_values(operation, given),
             "registry": _create_registry(given["schema_registry"], target),
         }
         run_command(lambda: self.execute(operation, target, values, given))
@@ -124,12 +124,12 @@ class _SchemaChangeCommand(ChangeCommand):
         self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
     ) -> int:
         """Validate the change, read its files, apply it to the registry and return the exit code."""
-        from ktui.adapters.schemas.subjects import in_thread
+        from ktui.adapters.schemas.subjects import call_registry
         from ktui.tui.cli.changes.change_service import change_service
 
         request = operation.build_change(values)
         operation.check(request)
-        change = await in_thread(lambda: operation.with_files(request))
+        change = await call_registry(lambda: operation.with_files(request))
         return await change_service(target, change, confirmed=given.get(CONFIRMED))
 
 
@@ -145,12 +145,12 @@ class _CheckCommand(_SchemaChangeCommand):
         self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
     ) -> int:
         """Check the schema file's compatibility and return the exit code."""
-        from ktui.adapters.changes.operations.register_schema import kind_of
+        from ktui.adapters.changes.operations.register_schema import infer_schema_type
         from ktui.tui.cli.schemas.checking import check
 
         registry, subject, file = values["registry"], values["subject"], values["file"]
         return await check(
-            registry, subject, file, kind_of(values), values["references"], as_json=given["as_json"]
+            registry, subject, file, infer_schema_type(values), values["references"], as_json=given["as_json"]
         )
 
 
@@ -165,10 +165,10 @@ class _CompatibilityCommand(_SchemaChangeCommand):
         self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
     ) -> int:
         """Print the compatibility level, or change it if `--set` was given, and return the exit code."""
-        from ktui.tui.cli.schemas.reading import show_rule
+        from ktui.tui.cli.schemas.reading import show_compatibility
 
         if values["rule"] is None:
-            return await show_rule(values["registry"], values["subject"])
+            return await show_compatibility(values["registry"], values["subject"])
         return await super().execute(operation, target, values, given)
 
 

@@ -10,43 +10,43 @@ from typing import Any, Final
 
 from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.records.decoding.registry_client import PROTOBUF
-from ktui.adapters.schemas.difference import FieldChange, differences, version_fields
-from ktui.adapters.schemas.field import Field
+from ktui.adapters.schemas.difference import FieldChange, diff_fields, version_fields
+from ktui.adapters.schemas.field import SchemaField
 from ktui.adapters.schemas.subjects import (
-    NotInRegistry,
-    RegistryDeclined,
+    NotInRegistryError,
+    RegistryStatusError,
     SchemaSubject,
+    SchemaVersion,
     SubjectRegistry,
     SubjectVersion,
-    Version,
-    in_thread,
-    ranges_text,
-    topic_of,
+    call_registry,
+    format_ranges,
+    subject_topic,
 )
-from ktui.tui.cli.colour import takes_colour, toned
-from ktui.tui.cli.exits import Exit, complain
-from ktui.tui.cli.output import Output
+from ktui.tui.cli.colour import colourise, supports_colour
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import row_line
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.tail.json_colours import coloured
+from ktui.tui.views.tail.json_colours import highlight_json
 from ktui.widgets.text.cells import Tone
 from ktui.widgets.text.fitting import text_width
 
-AT_ONCE: Final = 8
+MAX_CONCURRENT_SUBJECTS: Final = 8
 """The maximum number of subjects fetched concurrently."""
 _TONES: Final = {"+": Tone.GOOD, "-": Tone.BAD, "~": Tone.WARN}
 
 
 async def list_subjects(registry: SubjectRegistry, *, is_short: bool, as_json: bool) -> int:
     """Print the registry's subjects, or only their names if `is_short`, and return the exit code."""
-    names = await in_thread(registry.names)
+    names = await call_registry(registry.names)
     if is_short:
         if as_json:
             print_json({"subjects": [_name_only_document(name) for name in names]})
         else:
             print_lines(map(safe, names))
-        return Exit.DONE
+        return ExitCode.DONE
     failed: list[str] = []
     subjects = _fetch_subjects(registry, names, failed)
     if as_json:
@@ -54,8 +54,8 @@ async def list_subjects(registry: SubjectRegistry, *, is_short: bool, as_json: b
     else:
         await _print_rows(names, subjects)
     for failure in failed:
-        complain(f"could not read {failure}")
-    return Exit.NO_CONNECTION if failed else Exit.DONE
+        print_error(f"could not read {failure}")
+    return ExitCode.NO_CONNECTION if failed else ExitCode.DONE
 
 
 async def _fetch_subjects(
@@ -67,15 +67,15 @@ async def _fetch_subjects(
     subjects are skipped.
     """
     general_rule = None
-    with contextlib.suppress(RegistryDeclined):  # Subject levels may be readable even if this is not.
-        general_rule = await in_thread(registry.global_compatibility)
-    semaphore = asyncio.Semaphore(AT_ONCE)
+    with contextlib.suppress(RegistryStatusError):  # Subject levels may be readable even if this is not.
+        general_rule = await call_registry(registry.global_compatibility)
+    semaphore = asyncio.Semaphore(MAX_CONCURRENT_SUBJECTS)
 
     async def fetch_subject(name: str) -> SchemaSubject | AdapterError:
         """Fetch one subject, returning any adapter error instead of raising it."""
         async with semaphore:
             try:
-                return await in_thread(partial(registry.subject, name, general_rule))
+                return await call_registry(partial(registry.subject, name, general_rule))
             except AdapterError as error:
                 return error
 
@@ -84,10 +84,10 @@ async def _fetch_subjects(
         match result:
             case SchemaSubject():
                 yield name, result
-            case RegistryDeclined():
+            case RegistryStatusError():
                 failed.append(f"{name}: {result}")
                 yield name, None
-            case NotInRegistry():
+            case NotInRegistryError():
                 pass  # The subject was deleted after it was listed.
             case _:
                 raise result
@@ -107,58 +107,60 @@ async def _print_rows(
     """Print the table of subjects, one row as each arrives. A closed pipe ends the output early."""
     titles = ("SUBJECT", "TYPE", "VERSIONS", "COMPATIBILITY", "TOPIC")
     widths = [max(map(text_width, ("SUBJECT", *map(safe, names)))), 8, 8, 19, 0]
-    output = Output()
-    await output.write((toned(row_line(titles, widths), Tone.TITLE, is_coloured=takes_colour()),))
+    output = AsyncStdout()
+    await output.write((colourise(row_line(titles, widths), Tone.TITLE, is_coloured=supports_colour()),))
     async for name, subject in subjects:
         details = ("?",) * 3
         if subject is not None:
-            details = (subject.newest.kind, ranges_text(subject.versions), subject.rule or "?")
-        await output.write((row_line((safe(name), *map(safe, details), topic_of(name) or ""), widths),))
+            details = (subject.newest.kind, format_ranges(subject.versions), subject.rule or "?")
+        await output.write((row_line((safe(name), *map(safe, details), subject_topic(name) or ""), widths),))
 
 
 async def show(registry: SubjectRegistry, subject: str, number: int | None, *, as_json: bool) -> int:
     """Print a version of a schema (the latest by default) with its references, and return the exit code."""
-    version = await in_thread(partial(registry.version, subject, number))
+    version = await call_registry(partial(registry.version, subject, number))
     referrers = await _fetch_referrers(registry, version)
     if as_json:
         print_json(version_document(version, referrers))
-        return Exit.DONE
-    print_lines(schema_lines(version, is_coloured=takes_colour()))
+        return ExitCode.DONE
+    print_lines(schema_lines(version, is_coloured=supports_colour()))
     for reference in version.uses:
-        complain(f"note: references {reference.name}: version {reference.version} of {reference.subject}")
+        print_error(f"note: references {reference.name}: version {reference.version} of {reference.subject}")
     for referrer in referrers or ():
-        complain(f"note: referenced by {referrer}")
-    return Exit.DONE
+        print_error(f"note: referenced by {referrer}")
+    return ExitCode.DONE
 
 
-def schema_lines(version: Version, *, is_coloured: bool) -> Iterator[str]:
+def schema_lines(version: SchemaVersion, *, is_coloured: bool) -> Iterator[str]:
     """Yield the lines of a formatted schema, with optional syntax highlighting except for Protobuf."""
     for text in version.formatted_text.splitlines():
         if is_coloured and version.kind != PROTOBUF:
-            yield "".join(toned(run.text, run.tone, is_coloured=True) for run in coloured(text))
+            yield "".join(colourise(run.text, run.tone, is_coloured=True) for run in highlight_json(text))
         else:
             yield safe(text)
 
 
-async def _fetch_referrers(registry: SubjectRegistry, version: Version) -> tuple[SubjectVersion, ...] | None:
+async def _fetch_referrers(
+    registry: SubjectRegistry, version: SchemaVersion
+) -> tuple[SubjectVersion, ...] | None:
     """Return the subject versions that reference this version, or None if the request fails."""
     try:
-        return await in_thread(
+        return await call_registry(
             partial(registry.referenced_by, SubjectVersion(version.subject, version.number))
         )
     except AdapterError:
         return None
 
 
-async def show_rule(registry: SubjectRegistry, subject: str | None) -> int:
+async def show_compatibility(registry: SubjectRegistry, subject: str | None) -> int:
     """Print a subject's compatibility level, or the global level if `subject` is None, and return the exit code."""
-    level = await in_thread(
+    level = await call_registry(
         registry.global_compatibility
         if subject is None
         else partial(registry.effective_compatibility, subject)
     )
     print_lines((safe(level),))
-    return Exit.DONE
+    return ExitCode.DONE
 
 
 async def diff(
@@ -169,30 +171,34 @@ async def diff(
     By default, the two latest versions are compared. Raises ConfigError if there is only one.
     """
     if old is None:
-        numbers = await in_thread(partial(registry.version_numbers, subject))
+        numbers = await call_registry(partial(registry.version_numbers, subject))
         if len(numbers) < 2:
             raise ConfigError(f"cannot compare versions: {subject} has only one version")
         old, new = numbers[-2:]
     old_version, new_version = [
-        await in_thread(partial(registry.version, subject, number)) for number in (old, new)
+        await call_registry(partial(registry.version, subject, number)) for number in (old, new)
     ]
-    changes = await in_thread(lambda: differences(version_fields(old_version), version_fields(new_version)))
+    changes = await call_registry(
+        lambda: diff_fields(version_fields(old_version), version_fields(new_version))
+    )
     if as_json:
         documents = [change_document(change) for change in changes]
         print_json(
             {"subject": subject, "old": old_version.number, "new": new_version.number, "changes": documents}
         )
-        return Exit.DONE
-    is_coloured = takes_colour()
-    lines = [toned(safe(str(change)), _TONES[str(change)[0]], is_coloured=is_coloured) for change in changes]
+        return ExitCode.DONE
+    is_coloured = supports_colour()
+    lines = [
+        colourise(safe(str(change)), _TONES[str(change)[0]], is_coloured=is_coloured) for change in changes
+    ]
     print_lines(lines or [f"Versions {old_version.number} and {new_version.number} have the same fields."])
-    return Exit.DONE
+    return ExitCode.DONE
 
 
 def _name_only_document(name: str) -> dict[str, Any]:
     """Return the JSON object for a subject whose details were not read, with those details null."""
     unknown = dict.fromkeys(("type", "versions", "compatibility"))
-    return {"subject": name, **unknown, "topic": topic_of(name)}
+    return {"subject": name, **unknown, "topic": subject_topic(name)}
 
 
 def subject_document(subject: SchemaSubject) -> dict[str, Any]:
@@ -202,11 +208,11 @@ def subject_document(subject: SchemaSubject) -> dict[str, Any]:
         "type": subject.newest.kind,
         "versions": list(subject.versions),
         "compatibility": subject.rule,
-        "topic": topic_of(subject.name),
+        "topic": subject_topic(subject.name),
     }
 
 
-def version_document(version: Version, users: Sequence[SubjectVersion] | None) -> dict[str, Any]:
+def version_document(version: SchemaVersion, users: Sequence[SubjectVersion] | None) -> dict[str, Any]:
     """Return a schema version as a JSON object. `users` are the versions that reference it, or None if unknown."""
     return {
         "subject": version.subject,
@@ -233,6 +239,6 @@ def change_document(change: FieldChange) -> dict[str, Any]:
     }
 
 
-def _field_document(field: Field | None) -> dict[str, Any] | None:
+def _field_document(field: SchemaField | None) -> dict[str, Any] | None:
     """Return a schema field's type and default as a JSON object, or None if the field is absent."""
     return None if field is None else {"type": field.type, "default": field.default}

@@ -6,7 +6,7 @@ from typing import Any
 
 import click
 
-from ktui.adapters.changes.topics.configs import owners_of
+from ktui.adapters.changes.topics.configs import config_owners_from_field
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand, is_given
 from ktui.tui.cli.exits import run_command
@@ -30,7 +30,7 @@ def config() -> None:
 @click.option("--broker", type=click.IntRange(min=0), metavar="ID", help="Show the configs of this broker.")
 @click.option("--broker-defaults", is_flag=True, help="Show the cluster-wide broker defaults.")
 @connection_options
-def get(
+def show_configs(
     target: ConnectionConfig,
     keys: tuple[str, ...],
     *,
@@ -43,7 +43,7 @@ def get(
 
     Sensitive values are never shown.
     """
-    from ktui.tui.cli.settings.reading import get
+    from ktui.tui.cli.settings.reading import show_configs
 
     selectors = [
         (option, (value,) if option == "topic" else value)
@@ -52,9 +52,11 @@ def get(
     ]
     if len(selectors) != 1:
         raise click.UsageError("Specify exactly one of --topic, --broker or --broker-defaults.")
-    (owner,) = owners_of(*selectors[0])
+    (owner,) = config_owners_from_field(*selectors[0])
     require_address(target)
-    run_command(lambda: get(target, owner, keys, is_all=is_all, is_documented=is_documented, as_json=as_json))
+    run_command(
+        lambda: show_configs(target, owner, keys, is_all=is_all, is_documented=is_documented, as_json=as_json)
+    )
 
 
 set_ = ChangeCommand(

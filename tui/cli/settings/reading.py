@@ -4,21 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui.adapters.changes.topic_checks import topic_there
+from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topics.configs import SECRET, ConfigOwner, read_configs
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue, ResourceType
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.live.one_round import open_cluster
-from ktui.tui.cli.changes.run_change import say
-from ktui.tui.cli.exits import Exit
+from ktui.tui.cli.changes.run_change import print_message
+from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.sanitise import safe
 
 
-async def get(
+async def show_configs(
     target: ConnectionConfig,
     owner: ConfigOwner,
     keys: Sequence[str],
@@ -34,8 +34,8 @@ async def get(
     async with open_cluster(target) as cluster:
         await cluster.snapshot()
         admin = cluster.operator.admin
-        if owner.kind is ResourceType.TOPIC:
-            await topic_there(admin, owner.name)
+        if owner.kind is ConfigResourceType.TOPIC:
+            await require_topic(admin, owner.name)
         values = await read_configs(admin, owner, with_documentation=is_documented)
     selected = [value for value in values.values() if _should_show(value, owner, keys, is_all=is_all)]
     missing = [key for key in keys if key not in values]
@@ -48,13 +48,13 @@ async def get(
     if as_json:
         entries = [_config_document(value, is_documented=is_documented) for value in selected]
         print_json({"configs": entries})
-        return Exit.DONE
+        return ExitCode.DONE
     if not selected:
-        say(f"No overrides are set on {owner.text}. Use --all to show all effective values.")
-        return Exit.DONE
+        print_message(f"No overrides are set on {owner.text}. Use --all to show all effective values.")
+        return ExitCode.DONE
     titles = ("NAME", "VALUE", "SOURCE", *(("DOCUMENTATION",) if is_documented else ()))
     print_lines(table_lines(titles, [_config_row(value, is_documented=is_documented) for value in selected]))
-    return Exit.DONE
+    return ExitCode.DONE
 
 
 def _should_show(value: ConfigValue, owner: ConfigOwner, keys: Sequence[str], *, is_all: bool) -> bool:

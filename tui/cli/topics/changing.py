@@ -6,20 +6,20 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.changes.plan import Plan
+from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.spec import DeleteTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topic_ids import topic_id_text
-from ktui.adapters.common.errors import GuardRefused
+from ktui.adapters.common.errors import GuardError
 from ktui.adapters.live.one_round import open_cluster
 from ktui.tui.cli.changes.change_command import CONFIRMED
-from ktui.tui.cli.changes.run_change import is_interactive, report_lost, tell, typed_line
-from ktui.tui.cli.exits import complain, run_command
-from ktui.tui.text.formats import counted, number, size_in_words
+from ktui.tui.cli.changes.run_change import is_interactive, prompt_line, report_lost, report_outcome
+from ktui.tui.cli.exits import print_error, run_command
+from ktui.tui.text.formats import counted, number, size_with_unit
 from ktui.tui.text.sanitise import safe
 
 
-def delete_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
+def run_delete_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui topic delete` with the parsed command-line options in `given`."""
     run_command(lambda: delete_topics(target, given["topics"], given[CONFIRMED]))
 
@@ -42,35 +42,35 @@ async def delete_topics(target: ConnectionConfig, names: Sequence[str], confirme
             while remaining:
                 plan = remaining.pop(0)
                 outcome = await operator.apply(plan, typed=typed[plan.name], report=report_lost)
-                codes.append(tell(outcome))
+                codes.append(report_outcome(outcome))
         finally:
             if remaining:
-                complain(f"not deleted: {safe(', '.join(plan.name for plan in remaining))}")
+                print_error(f"not deleted: {safe(', '.join(plan.name for plan in remaining))}")
     return max(codes)
 
 
 def _check_confirmed(names: Sequence[str], confirmed: Sequence[str]) -> None:
     """Validate the `--confirm` names before contacting the cluster or prompting the user.
 
-    Raises GuardRefused if a name matches none of the topics, or if a topic is unconfirmed and there is no
+    Raises GuardError if a name matches none of the topics, or if a topic is unconfirmed and there is no
     terminal to prompt on.
     """
     for name in confirmed:
         if name not in names:
-            raise GuardRefused(
+            raise GuardError(
                 GuardName.NAME,
                 f"Nothing was deleted: --confirm {safe(name)} does not match any of the specified topics.",
             )
     missing = [name for name in names if name not in confirmed]
     if missing and not is_interactive():
-        raise GuardRefused(
+        raise GuardError(
             GuardName.NAME,
             f"Nothing was deleted: {safe(missing[0])} was not confirmed. Without a terminal, confirm "
             f"with --confirm {safe(missing[0])}.",
         )
 
 
-async def _get_confirmation(plan: Plan, confirmed: Sequence[str]) -> str | None:
+async def _get_confirmation(plan: ChangePlan, confirmed: Sequence[str]) -> str | None:
     """Return the name that confirms a deletion, from `--confirm` or by prompting the user.
 
     Returns None if a guard will refuse the plan anyway.
@@ -79,15 +79,15 @@ async def _get_confirmation(plan: Plan, confirmed: Sequence[str]) -> str | None:
         return None
     if plan.name in confirmed:
         return plan.name
-    return await typed_line("\n".join(_impact_lines(plan)) + "\nType the topic name to delete it: ")
+    return await prompt_line("\n".join(_impact_lines(plan)) + "\nType the topic name to delete it: ")
 
 
-def _plans_to_apply(plans: Sequence[Plan], typed: Mapping[str, str | None]) -> Sequence[Plan]:
+def _plans_to_apply(plans: Sequence[ChangePlan], typed: Mapping[str, str | None]) -> Sequence[ChangePlan]:
     """Return all plans, or only the first that a guard will refuse, so that nothing is deleted before the refusal."""
     return next(([plan] for plan in plans if plan.refusals or typed[plan.name] != plan.name), plans)
 
 
-def _impact_lines(plan: Plan) -> list[str]:
+def _impact_lines(plan: ChangePlan) -> list[str]:
     """Return a summary of the topic to be deleted, followed by the plan's warnings."""
     impact = plan.impact
     assert impact is not None
@@ -95,6 +95,6 @@ def _impact_lines(plan: Plan) -> list[str]:
     lines = [
         f"{safe(plan.name)}  id {topic_id_text(impact.topic_id) or '?'}  "
         f"{partitions}  RF {number(impact.replication_factor)}  "
-        f"size {size_in_words(impact.size_bytes)}  on cluster {safe(plan.cluster_id or '?')}"
+        f"size {size_with_unit(impact.size_bytes)}  on cluster {safe(plan.cluster_id or '?')}"
     ]
     return lines + [f"  {safe(warning)}" for warning in plan.warnings]

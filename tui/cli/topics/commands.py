@@ -53,10 +53,10 @@ def topic() -> None:
 @connection_options
 def list_topics(target: ConnectionConfig, **given: Any) -> None:
     """List topics, or partitions with replication problems."""
-    from ktui.tui.cli.topics.reading import ListQuestion, list_topics
+    from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
 
     require_address(target)
-    options = ListQuestion(**given)
+    options = TopicListOptions(**given)
     if options.rates_s is not None and options.is_about_partitions:
         raise click.UsageError(
             "--rates applies to topics and cannot be combined with options that list partitions."
@@ -108,7 +108,7 @@ delete_topics = ChangeCommand(
     Confirm each topic by typing its name or passing it to --confirm. Topics are deleted by ID if the cluster
     supports topic IDs.
     """,
-    runs="topics.changing.delete_as_given",
+    runs="topics.changing.run_delete_command",
     besides=(
         click.Option(
             ["--confirm", CONFIRMED],

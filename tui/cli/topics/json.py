@@ -11,7 +11,7 @@ from ktui.adapters.cluster.partitions import Partition, partitions
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.polling.topic_details import TopicDetails
-from ktui.adapters.rates.keys import MeasuredRate, Method
+from ktui.adapters.rates.keys import MeasuredRate, RateMethod
 from ktui.tui.cli.cluster.status_json import fault_documents
 
 Json = dict[str, Any]
@@ -67,11 +67,11 @@ def rate_document(measured: MeasuredRate | None) -> Json:
     `method` is how the byte rate was measured or, without a byte rate, how the message rate was measured.
     """
     if measured is None:
-        return {"messages_per_s": None, "bytes_per_s": None, "method": str(Method.OFFSETS)}
+        return {"messages_per_s": None, "bytes_per_s": None, "method": str(RateMethod.OFFSETS)}
     return {
         "messages_per_s": measured.messages_per_s,
         "bytes_per_s": measured.bytes_per_s,
-        "method": str(measured.bytes_method or Method.OFFSETS),
+        "method": str(measured.bytes_method or RateMethod.OFFSETS),
     }
 
 

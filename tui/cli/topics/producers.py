@@ -7,11 +7,11 @@ from typing import Any
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState
-from ktui.adapters.live.one_round import open_cluster, with_topics
+from ktui.adapters.live.one_round import open_cluster, require_topics
 from ktui.adapters.polling.topic_producers import TopicProducer, TopicProducers, fetch_topic_producers
-from ktui.tui.cli.cluster.status_json import fault_documents, iso
-from ktui.tui.cli.exits import Exit, complain
-from ktui.tui.cli.printing import print_json, print_lines, tell_faults
+from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
@@ -25,27 +25,27 @@ async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool) 
     Brokers do not track producers that have no producer ID.
     """
     async with open_cluster(target) as cluster:
-        snapshot = with_topics(await cluster.snapshot())
+        snapshot = require_topics(await cluster.snapshot())
         topic = snapshot.topics.get(name)
         if topic is None:
             from ktui.tui.cli.missing_names import missing_messages
 
             for message in missing_messages("Topic", [name], [known.name for known in snapshot.topics]):
-                complain(message)
-            return Exit.REFUSED
+                print_error(message)
+            return ExitCode.REFUSED
         brokers = [broker.id for broker in snapshot.brokers if broker.state is not BrokerState.MISSING]
         result = await fetch_topic_producers(cluster.pool, topic, brokers, timeout_s=target.timeout_s)
     if as_json:
         print_json(producers_document(name, result))
-        return Exit.DONE
+        return ExitCode.DONE
     if result.producers:
         print_lines(_producer_table_lines(result))
     else:
-        complain(
+        print_error(
             "No idempotent producers have written to this topic recently. Brokers do not track other producers."
         )
-    tell_faults(result.faults)
-    return Exit.DONE
+    print_read_failures(result.faults)
+    return ExitCode.DONE
 
 
 def producers_document(name: str, told: TopicProducers) -> dict[str, Any]:
@@ -66,7 +66,7 @@ def _producer_document(producer: TopicProducer) -> dict[str, Any]:
         "epoch": producer.epoch,
         "transactional_id": None if transaction is None else transaction.transactional_id,
         "transaction_state": None if transaction is None else transaction.state,
-        "transaction_started": None if started is None else iso(started),
+        "transaction_started": None if started is None else iso_timestamp(started),
         "last_write": _format_timestamp(producer.last_write_ms),
         "partitions": [
             {
@@ -86,7 +86,7 @@ def _producer_document(producer: TopicProducer) -> dict[str, Any]:
 
 def _format_timestamp(timestamp_ms: int) -> str | None:
     """Format a millisecond timestamp as ISO 8601, or return None if it is negative (unset)."""
-    return None if timestamp_ms < 0 else iso(timestamp_ms / 1000)
+    return None if timestamp_ms < 0 else iso_timestamp(timestamp_ms / 1000)
 
 
 def _producer_table_lines(result: TopicProducers) -> Iterator[str]:
@@ -98,14 +98,14 @@ def _producer_table_lines(result: TopicProducers) -> Iterator[str]:
             "-" if producer.transaction is None else safe(producer.transaction.transactional_id),
             str(len(producer.on)),
             _format_timestamp(producer.last_write_ms) or "-",
-            open_text(producer),
+            format_open_transactions(producer),
         )
         for producer in result.producers
     ]
     return table_lines(_TITLES, rows, right=("PRODUCER", "EPOCH", "PARTITIONS"))
 
 
-def open_text(one: TopicProducer) -> str:
+def format_open_transactions(one: TopicProducer) -> str:
     """Format a producer's open transactions as partitions with their first open offsets, grouped by status.
 
     For example: `0 from 1,234, 3 from 77 (live)`.

@@ -7,23 +7,23 @@ from dataclasses import replace
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.health import PartitionClass
-from ktui.adapters.cluster.model import ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.dead_letters.names import is_worth_a_look
-from ktui.adapters.live.one_round import OpenCluster, open_cluster, with_topics
+from ktui.adapters.dead_letters.names import may_be_dead_letter_topic
+from ktui.adapters.live.one_round import OpenCluster, open_cluster, require_topics
 from ktui.adapters.polling.topic_details import TopicDetails, fetch_topic_details
 from ktui.frozen import frozen
-from ktui.tui.cli.cluster.status_json import Problem, status_document, worst_first
-from ktui.tui.cli.colour import takes_colour
-from ktui.tui.cli.exits import Exit, complain
-from ktui.tui.cli.printing import print_json, print_lines, tell_faults
+from ktui.tui.cli.cluster.status_json import ClassifiedPartition, status_document, unhealthy_partitions
+from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
 from ktui.tui.cli.topics.json import describe_document, list_document
 from ktui.tui.cli.topics.text import describe_lines, list_lines, problem_lines
 from ktui.tui.text.sanitise import safe
 
 
 @frozen
-class ListQuestion:
+class TopicListOptions:
     """The command-line options of `ktui topic list`."""
 
     under_replicated: bool = False
@@ -40,7 +40,7 @@ class ListQuestion:
         """Return whether an option asks for unhealthy partitions instead of topics."""
         return self.under_replicated or self.unavailable or self.under_min_isr or self.at_min_isr
 
-    def wants(self, problem: Problem) -> bool:
+    def wants(self, problem: ClassifiedPartition) -> bool:
         """Return whether an unhealthy partition matches the selected filters."""
         topic, row, partition_class = problem
         if self.exclude_internal and topic.is_internal:
@@ -53,7 +53,7 @@ class ListQuestion:
         )
 
 
-async def list_topics(target: ConnectionConfig, question: ListQuestion) -> int:
+async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> int:
     """Print all topics, or the unhealthy partitions that the options select, and return the exit code."""
     lists_topics = not question.is_about_partitions
     async with open_cluster(
@@ -63,7 +63,7 @@ async def list_topics(target: ConnectionConfig, question: ListQuestion) -> int:
         counts_hidden=lists_topics,
         with_timeline=False,
     ) as cluster:
-        snapshot = with_topics(await cluster.snapshot())
+        snapshot = require_topics(await cluster.snapshot())
         rates = None
         if question.rates_s is not None:
             from ktui.adapters.rates.sampling.measure import measure_rates
@@ -73,28 +73,28 @@ async def list_topics(target: ConnectionConfig, question: ListQuestion) -> int:
             snapshot = replace(snapshot, faults=_merge_failures(snapshot.faults, measured.faults))
     if question.is_about_partitions:
         _print_partitions(snapshot, question)
-        return Exit.NO_CONNECTION if snapshot.is_partial else Exit.DONE  # The list may be incomplete.
+        return ExitCode.NO_CONNECTION if snapshot.is_partial else ExitCode.DONE  # The list may be incomplete.
     topics = [topic for topic in snapshot.topics if not (question.exclude_internal and topic.is_internal)]
     if question.as_json:
         print_json(list_document(snapshot, topics, rates))
     else:
-        print_lines(list_lines(snapshot, topics, rates, is_coloured=takes_colour()))
-        tell_faults(snapshot.faults)
-    return Exit.DONE
+        print_lines(list_lines(snapshot, topics, rates, is_coloured=supports_colour()))
+        print_read_failures(snapshot.faults)
+    return ExitCode.DONE
 
 
-def _merge_failures(first: Iterable[Fault], second: Iterable[Fault]) -> tuple[Fault, ...]:
+def _merge_failures(first: Iterable[ReadFailure], second: Iterable[ReadFailure]) -> tuple[ReadFailure, ...]:
     """Merge two lists of read failures, keeping one for each item and location."""
     return tuple({(fault.what, fault.where): fault for fault in (*second, *first)}.values())
 
 
-def _print_partitions(snapshot: ClusterSnapshot, options: ListQuestion) -> None:
+def _print_partitions(snapshot: ClusterSnapshot, options: TopicListOptions) -> None:
     """Print the unhealthy partitions that match the options, worst first, as a table or JSON."""
-    problems = [problem for problem in worst_first(snapshot) if options.wants(problem)]
+    problems = [problem for problem in unhealthy_partitions(snapshot) if options.wants(problem)]
     if not options.as_json:
         if problems:
-            print_lines(problem_lines(problems, is_coloured=takes_colour()))
-        tell_faults(snapshot.faults)
+            print_lines(problem_lines(problems, is_coloured=supports_colour()))
+        print_read_failures(snapshot.faults)
         return
     wanted = {(topic.name, row.index) for topic, row, _ in problems}
     names = {name for name, _ in wanted}
@@ -107,14 +107,16 @@ def _print_partitions(snapshot: ClusterSnapshot, options: ListQuestion) -> None:
 async def describe_topics(target: ConnectionConfig, names: Sequence[str], *, as_json: bool) -> int:
     """Print the details of the named topics, report any that do not exist, and return the exit code."""
     async with open_cluster(target, with_log_dirs=True, with_settings=True, with_timeline=False) as cluster:
-        snapshot = with_topics(await cluster.snapshot())
+        snapshot = require_topics(await cluster.snapshot())
         unique_names = list(dict.fromkeys(names))
         topics = [found for name in unique_names if (found := snapshot.topics.get(name)) is not None]
         described = [
             (topic, await fetch_topic_details(cluster.pool, topic, timeout_s=target.timeout_s))
             for topic in topics
         ]
-        dlq_candidates = () if as_json else (topic.name for topic in topics if is_worth_a_look(topic.name))
+        dlq_candidates = (
+            () if as_json else (topic.name for topic in topics if may_be_dead_letter_topic(topic.name))
+        )
         dead_letters = {name: await _describe_dead_letters(cluster, name) for name in dlq_candidates}
     if as_json:
         print_json(describe_document(snapshot, described))
@@ -125,8 +127,8 @@ async def describe_topics(target: ConnectionConfig, names: Sequence[str], *, as_
         from ktui.tui.cli.missing_names import missing_messages
 
         for message in missing_messages("Topic", missing, [topic.name for topic in snapshot.topics]):
-            complain(message)
-    return Exit.REFUSED if missing else Exit.DONE
+            print_error(message)
+    return ExitCode.REFUSED if missing else ExitCode.DONE
 
 
 async def _describe_dead_letters(cluster: OpenCluster, topic: str) -> str | None:
@@ -135,11 +137,13 @@ async def _describe_dead_letters(cluster: OpenCluster, topic: str) -> str | None
     Returns None for an ordinary topic. The imports are lazy because few topics need the modules that read
     records.
     """
-    from ktui.adapters.changes.extras import best_effort, or_none
-    from ktui.adapters.dead_letters.causes import writer_of
-    from ktui.tui.text.dead_letters import topic_words
+    from ktui.adapters.changes.extras import best_effort, unknown_to_none
+    from ktui.adapters.dead_letters.causes import detect_dead_letter_writer
+    from ktui.tui.text.dead_letters import describe_dead_letter_topic
 
-    return topic_words(topic, or_none(await best_effort(writer_of(cluster.operator.admin, topic))))
+    return describe_dead_letter_topic(
+        topic, unknown_to_none(await best_effort(detect_dead_letter_writer(cluster.operator.admin, topic)))
+    )
 
 
 def _print_descriptions(
@@ -150,8 +154,8 @@ def _print_descriptions(
     """Print each topic's details and any dead-letter hint, followed by the read failures."""
     faults = list(snapshot.faults)
     for topic, details in described:
-        print_lines(describe_lines(snapshot, topic, details, is_coloured=takes_colour()))
+        print_lines(describe_lines(snapshot, topic, details, is_coloured=supports_colour()))
         if description := dead_letters.get(topic.name):
             print_lines((f"  contains {description} (see ktui dlq causes {safe(topic.name)})",))
         faults += details.faults
-    tell_faults(faults)
+    print_read_failures(faults)

@@ -11,13 +11,13 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.rates.keys import BytesRate, MeasuredRate
 from ktui.tui.cells.byte_rates import bytes_cell
-from ktui.tui.cli.cluster.status_json import Problem
+from ktui.tui.cli.cluster.status_json import ClassifiedPartition
 from ktui.tui.cli.text_table import table_lines
-from ktui.tui.text.formats import UNKNOWN, counted, number, rate, size, size_in_words, topic_id
+from ktui.tui.text.formats import UNKNOWN, counted, number, rate, size, size_with_unit, topic_id
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import CLASS_TONE, CLASS_WORD, NOT_LOADED_WORD, health_run
-from ktui.tui.views.topic.deletion_waits import deletion_words
-from ktui.widgets.text.cells import Run, Tone, plain
+from ktui.tui.text.words import CLASS_TONE, NOT_LOADED_LABEL, PARTITION_CLASS_LABELS, topic_health_text
+from ktui.tui.views.topic.deletion_waits import describe_deletion
+from ktui.widgets.text.cells import TextRun, Tone, plain
 
 _LIST_TITLES = ("TOPIC", "PARTITIONS", "RF", "MIN ISR", "SIZE", "HEALTH")
 _RATE_TITLES = ("MSG/S", "BYTES/S")
@@ -65,7 +65,7 @@ def _rate_cells(measured: MeasuredRate | None) -> tuple[str, str]:
     return rate(measured.messages_per_s), plain(bytes_cell(bytes_rate))
 
 
-def problem_lines(problems: Sequence[Problem], *, is_coloured: bool) -> Iterator[str]:
+def problem_lines(problems: Sequence[ClassifiedPartition], *, is_coloured: bool) -> Iterator[str]:
     """Yield a table with one row per unhealthy partition."""
     rows = [
         (
@@ -75,7 +75,7 @@ def problem_lines(problems: Sequence[Problem], *, is_coloured: bool) -> Iterator
             _format_broker_ids(row.replicas),
             _format_broker_ids(row.isr),
             number(topic.settings.min_isr),
-            CLASS_WORD[health_class],
+            PARTITION_CLASS_LABELS[health_class],
         )
         for topic, row, health_class in problems
     ]
@@ -88,7 +88,7 @@ def describe_lines(
     snapshot: ClusterSnapshot, topic: Topic, details: TopicDetails, *, is_coloured: bool
 ) -> Iterator[str]:
     """Yield a topic's summary line, partition table and config overrides."""
-    size_text = size_in_words(snapshot.sizes.by_topic.get(topic.name))
+    size_text = size_with_unit(snapshot.sizes.by_topic.get(topic.name))
     internal = "  internal" if topic.is_internal else ""
     yield (
         f"{safe(topic.name)}  id {topic_id(topic.id)}{internal}  {counted(topic.partition_count, 'partition')}"
@@ -122,7 +122,7 @@ def _partition_row(
         UNKNOWN if eligible is None else _format_broker_ids(eligible),
         number(details.earliest.get(row.index)),
         number(details.latest.get(row.index)),
-        NOT_LOADED_WORD if health_class is None else CLASS_WORD[health_class],
+        NOT_LOADED_LABEL if health_class is None else PARTITION_CLASS_LABELS[health_class],
     )
 
 
@@ -141,9 +141,13 @@ def _partition_class(row: Partition, topic: Topic) -> PartitionClass | None:
     return topic.class_of(row) if row.is_loaded else None
 
 
-def _health_label(topic: Topic, snapshot: ClusterSnapshot) -> Run:
+def _health_label(topic: Topic, snapshot: ClusterSnapshot) -> TextRun:
     """Return a topic's health as styled text, or its deletion status if it is being deleted."""
-    return Run(deletion_words(topic, snapshot), Tone.WARN) if topic.is_deleting else health_run(topic.health)
+    return (
+        TextRun(describe_deletion(topic, snapshot), Tone.WARN)
+        if topic.is_deleting
+        else topic_health_text(topic.health)
+    )
 
 
 def _format_leader(row: Partition) -> str:

@@ -8,9 +8,9 @@ from ktui.adapters.acls.model import ScramUser
 from ktui.adapters.acls.questions import fetch_users
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.one_round import open_cluster
-from ktui.tui.cli.exits import Exit
+from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
-from ktui.tui.cli.text_table import screen_lines
+from ktui.tui.cli.text_table import screen_table_lines
 from ktui.tui.views.users.rows import USER_COLUMNS, user_rows
 
 
@@ -22,8 +22,8 @@ async def list_users(target: ConnectionConfig, *, as_json: bool) -> int:
     if as_json:
         print_json({"users": [user_document(user) for user in users]})
     else:
-        print_lines(screen_lines(USER_COLUMNS, user_rows(users, lambda _: True)))
-    return Exit.DONE
+        print_lines(screen_table_lines(USER_COLUMNS, user_rows(users, lambda _: True)))
+    return ExitCode.DONE
 
 
 def user_document(user: ScramUser) -> dict[str, Any]:

@@ -14,14 +14,14 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
 from ktui.frozen import frozen
 from ktui.tui.cli.connect_option import with_connect
-from ktui.tui.cli.console import address_of
+from ktui.tui.cli.console import primary_address
 from ktui.tui.cli.options import require_address
-from ktui.tui.cli.target import ADDRESSES, NO_ADDRESS, target_of, without_environment
-from ktui.tui.profiles.alert_table import alert_addresses
+from ktui.tui.cli.target import ADDRESSES, NO_ADDRESS, target_from_options, without_environment
+from ktui.tui.profiles.alert_table import resolve_alert_urls
 from ktui.tui.profiles.config import read_config
-from ktui.tui.profiles.opening import unattended_target
+from ktui.tui.profiles.opening import unattended_connection_config
 from ktui.tui.profiles.profile import Profile
-from ktui.tui.profiles.values import Table
+from ktui.tui.profiles.values import ConfigTable
 
 _SINGLE_CLUSTER_OPTIONS: Final = (
     *NO_ADDRESS, "via", "live_log", "expect_cluster_id",
@@ -29,7 +29,7 @@ _SINGLE_CLUSTER_OPTIONS: Final = (
 
 
 @frozen
-class Chosen:
+class WatchTarget:
     """A cluster selected for watching: its name, a loader for its connection config, and its profile."""
 
     name: str
@@ -53,13 +53,15 @@ class Chosen:
         }
 
 
-def _create_receiver(table: Table, setting: str) -> Receiver:
+def _create_receiver(table: ConfigTable, setting: str) -> Receiver:
     """Create an HTTP alert receiver from an entry in a profile's `alerts` setting."""
-    (address,) = alert_addresses([table])
+    (address,) = resolve_alert_urls([table])
     return WebReceiver(address, setting)
 
 
-def choose(names: Sequence[str], given: dict[str, Any], connect: str | None) -> list[Chosen]:
+def select_watch_targets(
+    names: Sequence[str], given: dict[str, Any], connect: str | None
+) -> list[WatchTarget]:
     """Return the clusters to watch: the named profiles, the address given, or by default all profiles.
 
     `names` are the values of -p, and `given` holds the other connection options. Raises ConfigError if there is
@@ -89,7 +91,7 @@ def choose(names: Sequence[str], given: dict[str, Any], connect: str | None) -> 
             f"no cluster to watch. Specify brokers with -b HOST:PORT, or add a profile to {config.file}"
         )
     return [
-        Chosen(profile.name, partial(_reload_connection_config, profile, given["timeout_s"]), profile)
+        WatchTarget(profile.name, partial(_reload_connection_config, profile, given["timeout_s"]), profile)
         for profile in profiles
     ]
 
@@ -97,14 +99,14 @@ def choose(names: Sequence[str], given: dict[str, Any], connect: str | None) -> 
 def _reload_connection_config(profile: Profile, timeout_s: float) -> ConnectionConfig:
     """Reread a profile from the config file and return its non-interactive connection config."""
     current = profile if profile.reread is None else profile.reread()
-    return replace(unattended_target(current), timeout_s=timeout_s)
+    return replace(unattended_connection_config(current), timeout_s=timeout_s)
 
 
-def _target_from_options(given: dict[str, Any], connect: str | None) -> Chosen:
+def _target_from_options(given: dict[str, Any], connect: str | None) -> WatchTarget:
     """Return the one cluster that the connection options describe, and disable interactive prompts."""
     sys.stdin = io.StringIO()  # Nobody is present to enter a password.
-    target = require_address(with_connect(target_of(given), connect))
+    target = require_address(with_connect(target_from_options(given), connect))
     if target.via is not None:
         target.via.disable_prompts()
     profile = None if target.name is None else read_config().profile(target.name)
-    return Chosen(target.name or address_of(target), lambda: target, profile)
+    return WatchTarget(target.name or primary_address(target), lambda: target, profile)

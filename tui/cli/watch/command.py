@@ -12,7 +12,7 @@ from click.core import ParameterSource
 from ktui.tui.cli.amounts import Bytes, Seconds
 from ktui.tui.cli.connect_option import connect_option
 from ktui.tui.cli.exits import run_command
-from ktui.tui.cli.help_pages import Command
+from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import add_connection_options
 
 _OMITTED_OPTIONS: Final = {"profile": None, "read_only": False, "allow_writes": False}
@@ -39,7 +39,7 @@ def _connection_options(command: Callable[..., None]) -> Callable[..., None]:
     return repeatable_profile(command)
 
 
-@click.command(cls=Command)
+@click.command(cls=CliCommand)
 @click.option(
     "--listen",
     default="127.0.0.1:9308",
@@ -116,21 +116,25 @@ def watch(
 
     Runs until interrupted and never changes the cluster. Send SIGUSR1 to retry after an authentication failure.
     """
-    from ktui.adapters.recordings.folders.writer import Keeping
+    from ktui.adapters.recordings.folders.writer import RecordingRetention
     from ktui.tui.cli.log import start_log
     from ktui.tui.cli.watch import running
-    from ktui.tui.cli.watch.choice import choose
+    from ktui.tui.cli.watch.choice import select_watch_targets
 
     if not record and (record is not None or record_keep or record_max_size):
         raise click.UsageError("recording requires a directory. Use --record DIR")
     names = (*_inherit_root_options(given), *names)
     start_log(given["log_file"], given["log_level"])
-    address, common = running.listening_at(listen), running.receivers_of(urls, commands)
-    targets = choose(names, given, connect)
+    address, common = running.parse_listen_address(listen), running.create_receivers(urls, commands)
+    targets = select_watch_targets(names, given, connect)
     if test_alert:
         run_command(lambda: running.send_test_alerts(targets, common, as_json=as_json))
-    keeping = Keeping(record_keep or Keeping().seconds, record_max_size or Keeping().bytes)
-    plan = running.Plan(address, common, each_partition, as_json, Path(record) if record else None, keeping)
+    keeping = RecordingRetention(
+        record_keep or RecordingRetention().seconds, record_max_size or RecordingRetention().bytes
+    )
+    plan = running.WatchOptions(
+        address, common, each_partition, as_json, Path(record) if record else None, keeping
+    )
     run_command(lambda: running.watch(targets, plan))
 
 

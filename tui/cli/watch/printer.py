@@ -14,7 +14,7 @@ WAIT_S: Final = 0.2
 """The time to wait for a line to be written if there is no backlog, since it may be the last before exit."""
 
 
-class Printer:
+class BackgroundPrinter:
     """A writer that prints lines to a file descriptor from a thread, dropping new lines while `limit` are queued."""
 
     def __init__(self, descriptor: int, limit: int = BACKLOG_LINES) -> None:

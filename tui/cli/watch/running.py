@@ -12,31 +12,37 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.alerts.model import TEST, Alert
-from ktui.adapters.alerts.receivers import AlertRefused, CommandReceiver, NotDelivered, Receiver, WebReceiver
+from ktui.adapters.alerts.receivers import (
+    AlertDeliveryError,
+    AlertRejectedError,
+    CommandReceiver,
+    Receiver,
+    WebReceiver,
+)
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.metrics.server import PATH, MetricsServer
 from ktui.adapters.problems.model import Severity
-from ktui.adapters.recordings.folders.writer import Keeping
-from ktui.adapters.watching.recording import Recording
-from ktui.adapters.watching.watcher import Orders, Watcher
+from ktui.adapters.recordings.folders.writer import RecordingRetention
+from ktui.adapters.watching.recording import WatchRecorder
+from ktui.adapters.watching.watcher import ClusterWatcher, WatchConfig
 from ktui.frozen import frozen
-from ktui.tui.cli.exits import Exit
+from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
-from ktui.tui.cli.watch.choice import Chosen
-from ktui.tui.cli.watch.words import annotate, print_alert, say
+from ktui.tui.cli.watch.choice import WatchTarget
+from ktui.tui.cli.watch.words import alert_annotations, log_status, print_alert
 from ktui.tui.text.sanitise import safe
 
-SWITCH_S: Final = 0.001
+GIL_SWITCH_INTERVAL_S: Final = 0.001
 """The thread switch interval. A metrics request waits for the GIL about a dozen times, and Python's default of
 5 ms is longer than a step of the event loop.
 """
 
 
 @frozen
-class Plan:
+class WatchOptions:
     """The `ktui watch` options that apply to all clusters.
 
     `keeping` is the retention policy for recordings.
@@ -47,10 +53,10 @@ class Plan:
     each_partition: bool
     as_json: bool
     recordings: Path | None
-    keeping: Keeping
+    keeping: RecordingRetention
 
 
-def listening_at(text: str) -> Address:
+def parse_listen_address(text: str) -> Address:
     """Parse the value of --listen, raising ConfigError if it is invalid.
 
     An empty host, as in `:9308`, means all interfaces.
@@ -63,7 +69,7 @@ def listening_at(text: str) -> Address:
     return Address("", first.port) if is_port_only else first
 
 
-def receivers_of(urls: Sequence[str], commands: Sequence[str]) -> list[Receiver]:
+def create_receivers(urls: Sequence[str], commands: Sequence[str]) -> list[Receiver]:
     """Create alert receivers for the --alert URLs and --alert-command commands.
 
     Raises ConfigError if one is invalid.
@@ -72,13 +78,13 @@ def receivers_of(urls: Sequence[str], commands: Sequence[str]) -> list[Receiver]
     return [*web, *(CommandReceiver(command, "--alert-command") for command in commands)]
 
 
-async def watch(chosen: Sequence[Chosen], plan: Plan) -> None:
+async def watch(chosen: Sequence[WatchTarget], plan: WatchOptions) -> None:
     """Serve metrics and run a watcher for each cluster until cancelled.
 
     Raises ConfigError if no cluster has usable settings.
     """
-    watchers = [Watcher(_watch_config(target, plan)) for target in chosen]
-    sys.setswitchinterval(SWITCH_S)
+    watchers = [ClusterWatcher(_watch_config(target, plan)) for target in chosen]
+    sys.setswitchinterval(GIL_SWITCH_INTERVAL_S)
     server = MetricsServer(plan.address, {watcher.orders.name: watcher.page for watcher in watchers})
     server.start()
     asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, _retry_authentication, watchers)
@@ -92,7 +98,7 @@ async def watch(chosen: Sequence[Chosen], plan: Plan) -> None:
         await asyncio.wait(running)
 
 
-async def _report_startup(watchers: Sequence[Watcher], address: Address) -> None:
+async def _report_startup(watchers: Sequence[ClusterWatcher], address: Address) -> None:
     """Wait for the watchers to load their settings, then print where metrics, alerts and recordings go.
 
     Raises the first error if no profile is usable. Otherwise, an unusable profile becomes an alert and does not
@@ -107,7 +113,7 @@ async def _report_startup(watchers: Sequence[Watcher], address: Address) -> None
     ]
     if errors[0] is not None and all(errors):
         raise errors[0]
-    say(None, f"serving metrics at http://{address}{PATH}")
+    log_status(None, f"serving metrics at http://{address}{PATH}")
     for watcher in watchers:
         orders = watcher.orders
         if names := ", ".join(receiver.name for receiver in watcher.dispatch.receivers):
@@ -118,30 +124,34 @@ async def _report_startup(watchers: Sequence[Watcher], address: Address) -> None
             orders.say(f"recording to {orders.recording.path}")
 
 
-def _retry_authentication(watchers: Sequence[Watcher]) -> None:
+def _retry_authentication(watchers: Sequence[ClusterWatcher]) -> None:
     """Make every watcher retry authentication and reload its alert receivers. This handles SIGUSR1."""
-    say(None, "retrying authentication")
+    log_status(None, "retrying authentication")
     for watcher in watchers:
         watcher.sight.retry_now()
         watcher.dispatch.reload()
 
 
-def _watch_config(target: Chosen, options: Plan) -> Orders:
+def _watch_config(target: WatchTarget, options: WatchOptions) -> WatchConfig:
     """Build one cluster's watcher configuration from its target and the shared options."""
-    return Orders(
+    return WatchConfig(
         target.name,
         target.open_target,
         options.receivers,
-        partial(annotate, None if target.profile is None else target.name),
-        partial(say, target.name),
+        partial(alert_annotations, None if target.profile is None else target.name),
+        partial(log_status, target.name),
         partial(print_alert, as_json=options.as_json),
         options.each_partition,
-        None if options.recordings is None else Recording(options.recordings, target.name, options.keeping),
+        None
+        if options.recordings is None
+        else WatchRecorder(options.recordings, target.name, options.keeping),
         target.receiver_loaders(),
     )
 
 
-async def send_test_alerts(chosen: Sequence[Chosen], common: Sequence[Receiver], *, as_json: bool) -> int:
+async def send_test_alerts(
+    chosen: Sequence[WatchTarget], common: Sequence[Receiver], *, as_json: bool
+) -> int:
     """Send a test alert to each receiver, print the results and return the exit code.
 
     Each alert names the first cluster that uses the receiver. No cluster is contacted. Raises ConfigError if
@@ -171,12 +181,14 @@ async def send_test_alerts(chosen: Sequence[Chosen], common: Sequence[Receiver],
             for receiver, _, error in results
         )
     codes = (
-        Exit.REFUSED if isinstance(error, AlertRefused) else Exit.NO_CONNECTION for error in errors if error
+        ExitCode.REFUSED if isinstance(error, AlertRejectedError) else ExitCode.NO_CONNECTION
+        for error in errors
+        if error
     )
-    return max(codes, default=Exit.DONE)
+    return max(codes, default=ExitCode.DONE)
 
 
-async def _send_test(receiver: Receiver, cluster: str) -> NotDelivered | None:
+async def _send_test(receiver: Receiver, cluster: str) -> AlertDeliveryError | None:
     """Send a test alert to a receiver, and return the delivery error or None on success."""
     annotations = {
         "summary": "test alert from ktui watch",
@@ -184,6 +196,6 @@ async def _send_test(receiver: Receiver, cluster: str) -> NotDelivered | None:
     }
     alert = Alert(cluster, TEST, TEST, Severity.AMBER, time.time(), annotations)
     outcome = await daemon_thread.start(partial(receiver.send, [alert]), "ktui-alert")
-    if outcome is None or isinstance(outcome, NotDelivered):
+    if outcome is None or isinstance(outcome, AlertDeliveryError):
         return outcome
     raise outcome

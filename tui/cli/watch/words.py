@@ -11,16 +11,16 @@ from typing import Final
 from ktui.adapters.alerts.documents import alert_document
 from ktui.adapters.alerts.model import Alert
 from ktui.adapters.problems.model import Problem
-from ktui.tui.cli.watch.printer import Printer
-from ktui.tui.problems.words import effect_words, shell_step, what
+from ktui.tui.cli.watch.printer import BackgroundPrinter
+from ktui.tui.problems.words import describe_effect, problem_title, shell_step
 from ktui.tui.text.formats import age, counted
 from ktui.tui.text.sanitise import safe
 
-_OUTPUT: Final = Printer(1)
-_ERRORS: Final = Printer(2)
+_OUTPUT: Final = BackgroundPrinter(1)
+_ERRORS: Final = BackgroundPrinter(2)
 
 
-def annotate(profile: str | None, problem: Problem) -> Mapping[str, str]:
+def alert_annotations(profile: str | None, problem: Problem) -> Mapping[str, str]:
     """Return the summary, description and next step for a problem's alert.
 
     A suggested ktui command includes the profile, since the person on call may have several.
@@ -28,8 +28,12 @@ def annotate(profile: str | None, problem: Problem) -> Mapping[str, str]:
     step = shell_step(problem)
     if profile is not None and step.startswith("ktui "):
         step = f"ktui -p {shlex.quote(profile)} {step.removeprefix('ktui ')}"
-    description = "; ".join(filter(None, (effect_words(problem.effect), problem.reason)))
-    return {"summary": what(problem), "description": safe(description) or what(problem), "next": safe(step)}
+    description = "; ".join(filter(None, (describe_effect(problem.effect), problem.reason)))
+    return {
+        "summary": problem_title(problem),
+        "description": safe(description) or problem_title(problem),
+        "next": safe(step),
+    }
 
 
 def alert_line(alert: Alert) -> str:
@@ -51,13 +55,13 @@ def print_alert(alert: Alert, *, as_json: bool) -> None:
     """Print an alert to standard output as text or JSON, and warn if earlier alerts were dropped."""
     line = json.dumps(alert_document(alert)) if as_json else _with_timestamp(alert_line(alert))
     if dropped := _OUTPUT.print(line):
-        say(None, f"{counted(dropped, 'alert')} could not be printed: standard output was blocked")
+        log_status(None, f"{counted(dropped, 'alert')} could not be printed: standard output was blocked")
 
 
-def say(cluster: str | None, sentence: str) -> None:
+def log_status(cluster: str | None, sentence: str) -> None:
     """Print a timestamped message about the watcher itself to standard error."""
     if dropped := _ERRORS.print(_with_timestamp(sentence if cluster is None else f"{cluster}: {sentence}")):
-        say(None, f"{counted(dropped, 'line')} could not be printed: standard error was blocked")
+        log_status(None, f"{counted(dropped, 'line')} could not be printed: standard error was blocked")
 
 
 def _with_timestamp(message: str) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.changes.operations.produce import HEADERS, Tally
+from ktui.adapters.changes.operations.produce import HEADERS, ProduceProgress
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.writing.lines import parse_header
 from ktui.adapters.records.writing.new_records import Header, NewRecord
@@ -20,7 +20,7 @@ VALUE_KINDS: Final = (TEXT, TOMBSTONE)
 Values = Mapping[str, str]
 
 
-def record_of(values: Values, encoders: TopicEncoders | None = None) -> NewRecord:
+def build_record(values: Values, encoders: TopicEncoders | None = None) -> NewRecord:
     """Build a record from the form's values, encoding the key and value if encoders are given.
 
     Raises ConfigError or ValueError if the input is invalid or does not match a schema.
@@ -57,7 +57,7 @@ def check(values: Values, partitions: int | None) -> dict[str, str]:
     return errors
 
 
-def landed_words(topic: str, tally: Tally) -> str:
+def produce_confirmation(topic: str, tally: ProduceProgress) -> str:
     """Return the confirmation message, such as `Written to orders: partition 4, offset 182,712.`"""
     for partition, result in tally.landed.items():
         if result.last is not None:

@@ -9,21 +9,21 @@ from typing import TYPE_CHECKING
 from ktui.adapters.changes.operations.produce import HEADERS, KEY, PARTITION, Produce
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.schema_file import SchemaFile, file_of
+from ktui.adapters.common.schema_file import SchemaFile, find_schema_file
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.frozen import frozen
-from ktui.tui.console.asking import on_feed
+from ktui.tui.console.asking import run_on_feed
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.dialogs.change_form import line_of
-from ktui.tui.dialogs.change_plan import where_line
+from ktui.tui.dialogs.change_form import input_spec
+from ktui.tui.dialogs.change_plan import target_line
 from ktui.tui.dialogs.records import new_record
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.form import FormOutcome, FormScreen
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
-from ktui.widgets.text.cells import Run, Tone, line
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
     from ktui.adapters.records.encoding.topic_encoders import TopicEncoders
 
 
@@ -57,26 +57,26 @@ class ProduceForm(FormScreen):
             submit=self._produce_record,
             action="Send",
             intro=(
-                where_line(topic, state.settings.name, state.settings.environment),
-                line(Run("The record is produced with acks=all. This cannot be undone.", Tone.MUTED)),
-                line(Run(hint, Tone.MUTED)),
+                target_line(topic, state.settings.name, state.settings.environment),
+                line(TextRun("The record is produced with acks=all. This cannot be undone.", Tone.MUTED)),
+                line(TextRun(hint, Tone.MUTED)),
             ),
         )
 
     async def _produce_record(self, values: Mapping[str, str]) -> FormOutcome:
         """Build the record from the form's values and produce it, returning success or the error message."""
         try:
-            record = new_record.record_of(values, await self._load_encoders())
+            record = new_record.build_record(values, await self._load_encoders())
             change = Produce(self._topic, SingleRecord(record), origin="the console")
-            await on_feed(self._state.feed, lambda cluster: write(cluster, change))
+            await run_on_feed(self._state.feed, lambda cluster: write(cluster, change))
         except (AdapterError, ValueError) as error:
             return FormOutcome(False, safe(str(error)))
-        self.sentence = new_record.landed_words(self._topic, change.tally)
+        self.sentence = new_record.produce_confirmation(self._topic, change.tally)
         return FormOutcome(True)
 
     def _schema_file(self, part: RecordPart) -> SchemaFile | None:
         """Return the schema file that the profile configures for this topic's keys or values, or None."""
-        return file_of(self._state.settings.schema_files, self._topic, part)
+        return find_schema_file(self._state.settings.schema_files, self._topic, part)
 
     async def _load_encoders(self) -> TopicEncoders | None:
         """Load the topic's encoders from the configured schema files in a thread, or return None if there are
@@ -85,13 +85,13 @@ class ProduceForm(FormScreen):
         files = self._state.settings.schema_files
         if not files:
             return None
-        from ktui.adapters.records.encoding.topic_encoders import file_encoders
-        from ktui.adapters.schemas.subjects import in_thread
+        from ktui.adapters.records.encoding.topic_encoders import load_file_encoders
+        from ktui.adapters.schemas.subjects import call_registry
 
-        return await in_thread(partial(file_encoders, files, self._topic))
+        return await call_registry(partial(load_file_encoders, files, self._topic))
 
 
-async def write(cluster: Cluster, change: Produce) -> None:
+async def write(cluster: LiveCluster, change: Produce) -> None:
     """Plan a produce change and apply it immediately."""
     await cluster.operator.apply(await cluster.operator.plan(change))
 
@@ -103,7 +103,7 @@ def _input_specs(
     range_hint = "" if partitions is None else f", 0 to {partitions - 1}"
     encoding_hint = "" if key_schema is None else f"; encoded with {key_schema}"
     return (
-        line_of(KEY, key, f"{KEY.hint}{encoding_hint}"),
+        input_spec(KEY, key, f"{KEY.hint}{encoding_hint}"),
         FieldSpec(
             "kind", "Value type", kind=FieldKind.CHOICE, choices=new_record.VALUE_KINDS, value=new_record.TEXT
         ),
@@ -113,6 +113,6 @@ def _input_specs(
             kind=FieldKind.LINES,
             hint="" if schema is None else f"JSON, encoded with {schema}",
         ),
-        line_of(HEADERS),
-        line_of(PARTITION, hint=f"{PARTITION.hint}{range_hint}"),
+        input_spec(HEADERS),
+        input_spec(PARTITION, hint=f"{PARTITION.hint}{range_hint}"),
     )

@@ -6,18 +6,18 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, ClassVar, Final, Generic, TypeVar
 
 from ktui.adapters.acls.questions import has_no_authorizer
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import number
 from ktui.tui.views.acls import rows as acl_rows
-from ktui.tui.views.fresh_reader import FreshReader
+from ktui.tui.views.fresh_reader import PeriodicReader
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.tables.rows import Row, RowModel, TupleModel
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 T = TypeVar("T")
 PERIOD_S: Final = 5.0
@@ -32,11 +32,11 @@ class AccessView(TableView, Generic[T]):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self.reader: FreshReader[tuple[T, ...]] = FreshReader(
+        self.reader: PeriodicReader[tuple[T, ...]] = PeriodicReader(
             state, self, self.update_view, self.fetch, period_s=PERIOD_S
         )
 
-    async def fetch(self, cluster: Cluster) -> tuple[T, ...]:
+    async def fetch(self, cluster: LiveCluster) -> tuple[T, ...]:
         """Fetch all entries from the cluster. Runs on the feed's thread."""
         raise NotImplementedError
 
@@ -58,20 +58,22 @@ class AccessView(TableView, Generic[T]):
 
     def title(self) -> Line:
         """Return the title with the numbers of shown and fetched entries."""
-        name = Run(self.TITLE, Tone.TITLE)
+        name = TextRun(self.TITLE, Tone.TITLE)
         if self.reader.value is None:
             return (name,)
         counts = f"  {number(self.table.model.count)} of {number(len(self.reader.value))}"
-        return (name, Run(counts, Tone.MUTED))
+        return (name, TextRun(counts, Tone.MUTED))
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus any failure to refresh the entries."""
         return (*super().faults(), *self.reader.faults(self.TITLE))
 
     def empty_text(self, model: RowModel) -> str:
         if self.reader.value is None or self.reader.error is not None:
             no_authorizer = has_no_authorizer(self.reader.error)
-            return acl_rows.absence(self.reader.error, no_authorizer=no_authorizer, what=self.TITLE)
+            return acl_rows.empty_table_message(
+                self.reader.error, no_authorizer=no_authorizer, what=self.TITLE
+            )
         if not self.name_filter.is_empty:
             return super().empty_text(model)
         return self.NONE

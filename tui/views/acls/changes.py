@@ -3,21 +3,23 @@
 from __future__ import annotations
 
 from ktui.adapters.changes.operations.delete_acls import DeleteAcls
-from ktui.adapters.changes.registry import BY_NAME
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.tui.actions.selected import Selection
 from ktui.tui.dialogs.host import DialogHost, show_change
-from ktui.tui.dialogs.opening import ask
-from ktui.tui.kinds.acls import RuleHere
+from ktui.tui.dialogs.opening import prompt_for_change
+from ktui.tui.kinds.acls import SelectedAcl
 
 
-async def add_rule(app: DialogHost, chosen: Selection) -> None:
+async def prompt_create_acls(app: DialogHost, chosen: Selection) -> None:
     """Open the form that creates ACLs, prefilled with the selected topic."""
-    await ask(app, BY_NAME["create-acls"], Selection(), {"topic": chosen.topic or ""})
+    await prompt_for_change(
+        app, OPERATIONS_BY_NAME["create-acls"], Selection(), {"topic": chosen.topic or ""}
+    )
 
 
-async def delete_rule(app: DialogHost, chosen: Selection) -> None:
+async def prompt_delete_acl(app: DialogHost, chosen: Selection) -> None:
     """Open the dialog that deletes the selected ACL, or show an error if no ACL is selected."""
-    selected = chosen.resource_as(RuleHere)
+    selected = chosen.resource_as(SelectedAcl)
     if selected is None:
         app.refuse("No ACL is selected.")
         return

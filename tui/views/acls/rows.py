@@ -5,21 +5,21 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
-from ktui.adapters.acls.evaluate import OPERATIONS, AccessAnswer, AccessVerdict, verdicts
+from ktui.adapters.acls.evaluate import OPERATIONS, AccessDecision, AccessVerdict, evaluate_all_operations
 from ktui.adapters.acls.model import (
     ANY_HOST,
     ANY_NAME,
     ANY_PRINCIPAL,
     AclEntry,
-    Pattern,
+    AclPatternType,
     Permission,
     ResourceKind,
-    exact,
+    quote_if_padded,
 )
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone, line
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 
 ACL_COLUMNS: Final = (
     ColumnSpec("principal", "PRINCIPAL", 22, min_width=14),
@@ -31,11 +31,11 @@ ACL_COLUMNS: Final = (
 )
 ACL_SORTS: Final = ("principal", "name")
 _DECISION_SYMBOLS: Final = {
-    AccessAnswer.ALLOWED: Run("✓", Tone.GOOD),
-    AccessAnswer.DENIED: Run("✕", Tone.BAD),
-    AccessAnswer.NOT_ALLOWED: Run("-", Tone.MUTED),
-    AccessAnswer.NO_RULE: Run("?", Tone.MUTED),
-    AccessAnswer.UNKNOWN: Run("?", Tone.WARN),
+    AccessDecision.ALLOWED: TextRun("✓", Tone.GOOD),
+    AccessDecision.DENIED: TextRun("✕", Tone.BAD),
+    AccessDecision.NOT_ALLOWED: TextRun("-", Tone.MUTED),
+    AccessDecision.NO_RULE: TextRun("?", Tone.MUTED),
+    AccessDecision.UNKNOWN: TextRun("?", Tone.WARN),
 }
 _OPERATION_TITLES: Final = {
     AclOperation.DESCRIBE: "DESC",
@@ -55,7 +55,7 @@ TOPIC_COLUMNS: Final = (
     ),
 )
 LEGEND: Final = "✓ allowed  ✕ denied  - no ACL  enter: explain"
-SUPER_USERS: Final = "Super users bypass ACLs. Brokers do not report super users."
+SUPER_USERS_NOTE: Final = "Super users bypass ACLs. Brokers do not report super users."
 
 
 def acl_rows(entries: Iterable[AclEntry], matches: Callable[[str], bool], column: str) -> list[Row]:
@@ -72,12 +72,12 @@ def acl_rows(entries: Iterable[AclEntry], matches: Callable[[str], bool], column
 def _acl_row(entry: AclEntry) -> Row:
     is_denial = entry.permission == Permission.DENY
     cells = (
-        Run(safe(exact(entry.principal))),
-        Run(safe(entry.permission), Tone.BAD if is_denial else Tone.NORMAL),
-        Run(safe(entry.operation)),
-        Run(safe(entry.kind), Tone.MUTED),
+        TextRun(safe(quote_if_padded(entry.principal))),
+        TextRun(safe(entry.permission), Tone.BAD if is_denial else Tone.NORMAL),
+        TextRun(safe(entry.operation)),
+        TextRun(safe(entry.kind), Tone.MUTED),
         name_cell(entry),
-        Run("any" if entry.host == ANY_HOST else safe(entry.host), Tone.MUTED),
+        TextRun("any" if entry.host == ANY_HOST else safe(entry.host), Tone.MUTED),
     )
     return Row(entry, cells)
 
@@ -85,14 +85,14 @@ def _acl_row(entry: AclEntry) -> Row:
 def name_cell(entry: AclEntry) -> Line:
     """Return the cell for an ACL's resource name, with a highlighted `*` for a prefix or the wildcard."""
     if entry.kind == ResourceKind.CLUSTER:
-        return (Run("", Tone.MUTED),)
+        return (TextRun("", Tone.MUTED),)
     text = safe(entry.name_text)
-    if entry.pattern == Pattern.PREFIXED or entry.name == ANY_NAME:
-        return (Run(text.removesuffix("*")), Run("*", Tone.ACCENT))
-    return (Run(text),)
+    if entry.pattern == AclPatternType.PREFIXED or entry.name == ANY_NAME:
+        return (TextRun(text.removesuffix("*")), TextRun("*", Tone.ACCENT))
+    return (TextRun(text),)
 
 
-def principals_about(entries: Iterable[AclEntry], topic: str) -> list[str]:
+def principals_for_topic(entries: Iterable[AclEntry], topic: str) -> list[str]:
     """Return the sorted principals whose ACLs cover a topic, with the wildcard principal last."""
     named = {entry.principal for entry in entries if entry.covers(ResourceKind.TOPIC, topic)}
     return [*sorted(named - {ANY_PRINCIPAL}), *sorted(named & {ANY_PRINCIPAL})]
@@ -107,58 +107,60 @@ def topic_rows(
     """
     return [
         Row(principal, (_principal_cell(principal), *_access_cells(entries, principal, topic, has_cidr)))
-        for principal in principals_about(entries, topic)
+        for principal in principals_for_topic(entries, topic)
         if matches(principal)
     ]
 
 
-def _principal_cell(principal: str) -> Run:
+def _principal_cell(principal: str) -> TextRun:
     """Return the cell for a principal, showing the wildcard as "all other principals"."""
     if principal == ANY_PRINCIPAL:
-        return Run("all other principals", Tone.MUTED)
-    return Run(safe(exact(principal)))
+        return TextRun("all other principals", Tone.MUTED)
+    return TextRun(safe(quote_if_padded(principal)))
 
 
 def _access_cells(
     entries: Sequence[AclEntry], principal: str, topic: str, has_cidr: bool | None
-) -> Iterable[Run]:
+) -> Iterable[TextRun]:
     """Yield a symbol for each topic operation that shows whether the principal may perform it.
 
     An asterisk means that the decision differs for some hosts.
     """
-    by_operation = verdicts(entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr)
+    by_operation = evaluate_all_operations(entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr)
     for verdict in by_operation.values():
         symbol = _DECISION_SYMBOLS[verdict.answer]
-        yield Run(f"{symbol.text}*", Tone.WARN) if verdict.elsewhere else symbol
+        yield TextRun(f"{symbol.text}*", Tone.WARN) if verdict.elsewhere else symbol
 
 
-def why_lines(
+def access_explanation_lines(
     entries: Sequence[AclEntry], principal: str, topic: str, *, has_cidr: bool | None = None
 ) -> tuple[Line, ...]:
     """Return lines that explain, for each topic operation, whether a principal is allowed and which ACL decides."""
     lines: list[Line] = []
-    for operation, verdict in verdicts(
+    for operation, verdict in evaluate_all_operations(
         entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr
     ).items():
         lines.append(
             line(
                 _DECISION_SYMBOLS[verdict.answer],
-                Run(f" {operation.value:<16} "),
-                Run(sentence(verdict), Tone.MUTED),
+                TextRun(f" {operation.value:<16} "),
+                TextRun(describe_access_verdict(verdict), Tone.MUTED),
             )
         )
-    lines += [(), line(Run(SUPER_USERS, Tone.MUTED))]
+    lines += [(), line(TextRun(SUPER_USERS_NOTE, Tone.MUTED))]
     if any(entry.kind == ResourceKind.CLUSTER and entry.concerns(principal) for entry in entries):
-        lines.append(line(Run("Create and Delete can also be granted on the Cluster resource.", Tone.MUTED)))
+        lines.append(
+            line(TextRun("Create and Delete can also be granted on the Cluster resource.", Tone.MUTED))
+        )
     return tuple(lines)
 
 
-def sentence(verdict: AccessVerdict) -> str:
+def describe_access_verdict(verdict: AccessVerdict) -> str:
     """Return the explanation of an access decision, sanitised for the terminal."""
     return safe(verdict.explanation)
 
 
-def absence(error: Exception | None, *, no_authorizer: bool, what: str) -> str:
+def empty_table_message(error: Exception | None, *, no_authorizer: bool, what: str) -> str:
     """Return the message for an empty table: no authorizer is configured, the read failed, or it is still loading."""
     if no_authorizer:
         return "No authorizer is configured, so all operations are allowed."

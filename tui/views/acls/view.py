@@ -7,14 +7,14 @@ from typing import TYPE_CHECKING
 from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.acls.questions import fetch_acls
 from ktui.tui.actions.selected import Selection
-from ktui.tui.kinds.acls import RuleHere
+from ktui.tui.kinds.acls import SelectedAcl
 from ktui.tui.views.acls import rows as acl_rows
 from ktui.tui.views.acls.access_view import AccessView
 from ktui.tui.views.help_page import HelpPage
 from ktui.widgets.tables.rows import Row
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 
 class AclsView(AccessView[AclEntry]):
@@ -33,7 +33,7 @@ class AclsView(AccessView[AclEntry]):
     TITLE = "ACLs"
     NONE = "No ACLs. Only super users have access, unless allow.everyone.if.no.acl.found=true."
 
-    async def fetch(self, cluster: Cluster) -> tuple[AclEntry, ...]:
+    async def fetch(self, cluster: LiveCluster) -> tuple[AclEntry, ...]:
         return await fetch_acls(cluster.pool)
 
     def rows(self, values: tuple[AclEntry, ...]) -> list[Row]:
@@ -53,4 +53,4 @@ class AclsView(AccessView[AclEntry]):
     def current_selection(self) -> Selection:
         """Return the ACL under the cursor as the selection."""
         key = self.table.cursor_key
-        return Selection(thing=RuleHere(key) if isinstance(key, AclEntry) else None)
+        return Selection(thing=SelectedAcl(key) if isinstance(key, AclEntry) else None)

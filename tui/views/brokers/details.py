@@ -11,26 +11,30 @@ from ktui.tui.cells.loss_lines import loss_line
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.damage import DamageSearch, Loss
-from ktui.tui.lists.ordering import NameAndBytes, largest_of
-from ktui.tui.lists.questions import PartitionQuestion, on_broker, troubled_on
+from ktui.tui.lists.damage import ImpactLevel, ImpactScanner
+from ktui.tui.lists.ordering import NameAndBytes, largest_topics
+from ktui.tui.lists.questions import (
+    BrokerPartitionFilter,
+    broker_partition_selector,
+    unhealthy_on_broker_selector,
+)
 from ktui.tui.lists.slices import Steps
-from ktui.tui.text.event_words import consequences
+from ktui.tui.text.event_words import describe_consequences
 from ktui.tui.text.formats import counted, size
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import STATE_SIGN, STATE_TONE
-from ktui.tui.views.brokers.rows import absence, whereabouts
+from ktui.tui.text.words import BROKER_STATE_SYMBOLS, STATE_TONE
+from ktui.tui.views.brokers.rows import address_and_rack, describe_broker_outage
 from ktui.tui.views.detailed_table import heading
 from ktui.widgets.charts.share_bar import share_bar
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cut_start, fit, text_width
 
-MOST: Final = 1_000
+MAX_UNHEALTHY_PARTITIONS: Final = 1_000
 """The maximum number of unhealthy partitions that are collected before the worst are picked."""
-MOST_LARGE: Final = 100
+MAX_LARGEST_TOPICS: Final = 100
 _BAR_WIDTH: Final = 24
 INDENT: Final = 3
-_INDENT: Final = Run(" " * INDENT)
+_INDENT: Final = TextRun(" " * INDENT)
 
 
 class BrokerDetails:
@@ -38,9 +42,9 @@ class BrokerDetails:
 
     def __init__(self, broker: int) -> None:
         self.broker = broker
-        self._unhealthy = troubled_on(broker)
-        self._led = on_broker(broker, PartitionQuestion.LEADERS)
-        self._impact_scanner = DamageSearch(broker)
+        self._unhealthy = unhealthy_on_broker_selector(broker)
+        self._led = broker_partition_selector(broker, BrokerPartitionFilter.LEADERS)
+        self._impact_scanner = ImpactScanner(broker)
         self._cached_sizes: Mapping[str, Mapping[int, int]] = {}
         self._largest: Sequence[NameAndBytes] = ()
 
@@ -55,11 +59,11 @@ class BrokerDetails:
         if broker is None:
             return ()
         share = snapshot.shares.get(self.broker, BrokerShare())
-        partitions, total = (yield from self._unhealthy.select(snapshot.topics, MOST)), 0
+        partitions, total = (yield from self._unhealthy.select(snapshot.topics, MAX_UNHEALTHY_PARTITIONS)), 0
         is_unhealthy = bool(partitions.count)
         if not is_unhealthy:
             partitions, total = (yield from self._led.select(snapshot.topics, height)), share.leaders
-        caption = Run(_heading_caption(broker, share, is_unhealthy=is_unhealthy), Tone.MUTED)
+        caption = TextRun(_heading_caption(broker, share, is_unhealthy=is_unhealthy), Tone.MUTED)
         title = (*_heading_runs(broker, state), caption)
         impact = (
             (yield from self._outage_impact_lines(state, width)) if broker.state is not BrokerState.UP else ()
@@ -72,7 +76,7 @@ class BrokerDetails:
         if not partitions.count:
             return header
         states = BrokerStates.from_snapshot(snapshot)
-        is_truncated = is_unhealthy and partitions.count >= MOST
+        is_truncated = is_unhealthy and partitions.count >= MAX_UNHEALTHY_PARTITIONS
         return (
             *header,
             *partition_lines(partitions, states, width, height - len(header), total, is_cut=is_truncated),
@@ -84,7 +88,10 @@ class BrokerDetails:
         """Build a table of the topics that use the most disk space on the broker, or no lines if sizes are unknown."""
         if replica_sizes is not self._cached_sizes:
             sums = ((name, sum(replicas.values())) for name, replicas in replica_sizes.items())
-            self._largest, self._cached_sizes = (yield from largest_of(sums, MOST_LARGE)), replica_sizes
+            self._largest, self._cached_sizes = (
+                (yield from largest_topics(sums, MAX_LARGEST_TOPICS)),
+                replica_sizes,
+            )
         shown = [
             (safe(name), size_bytes, len(replica_sizes[name]))
             for name, size_bytes in self._largest[: max(0, height - 1)]
@@ -93,34 +100,40 @@ class BrokerDetails:
             return ()
         name_width = min(width // 2, max(len("TOPIC BY SIZE"), *(text_width(name) for name, _, _ in shown)))
         rows = (
-            (_INDENT, Run(f"{fit(cut_start(name, name_width), name_width)} {count:>8,} {size(size_bytes):>6}  "),
+            (_INDENT, TextRun(f"{fit(cut_start(name, name_width), name_width)} {count:>8,} {size(size_bytes):>6}  "),
              share_bar(size_bytes / shown[0][1], min(_BAR_WIDTH, width // 5))[0])
             for name, size_bytes, count in shown
         )  # fmt: skip
-        return ((_INDENT, Run(f"{'TOPIC BY SIZE':<{name_width}} REPLICAS   SIZE", Tone.MUTED)), *rows)
+        return ((_INDENT, TextRun(f"{'TOPIC BY SIZE':<{name_width}} REPLICAS   SIZE", Tone.MUTED)), *rows)
 
     def _outage_impact_lines(self, state: ConsoleState, width: int) -> Steps[Sequence[Line]]:
         """Build lines that describe how the broker's outage affects partitions and which events it has caused."""
         impact = yield from self._impact_scanner.find(state.snapshot.topics)
-        lines = [(_INDENT, *loss_line(impact, level, width - INDENT)) for level in Loss if level in impact.of]
+        lines = [
+            (_INDENT, *loss_line(impact, level, width - INDENT))
+            for level in ImpactLevel
+            if level in impact.of
+        ]
         groups = (group for group in reversed(state.timeline.stories) if group.broker == self.broker)
         group = next(groups, None)
-        effects = consequences(group) if group is not None and group.is_open else ""
+        effects = describe_consequences(group) if group is not None and group.is_open else ""
         if effects:
-            lines.append((_INDENT, Run(f"since then: {effects}", Tone.MUTED)))
+            lines.append((_INDENT, TextRun(f"since then: {effects}", Tone.MUTED)))
         return (*lines, ()) if lines else ()
 
 
-def _heading_runs(broker: Broker, state: ConsoleState) -> Iterator[Run]:
+def _heading_runs(broker: Broker, state: ConsoleState) -> Iterator[TextRun]:
     """Yield the parts of a broker's heading, such as `✕ Broker 2 left at 18:39:44  127.0.0.1:9092, rack r2`."""
     is_up = broker.state is BrokerState.UP
-    yield Run(f"{STATE_SIGN[broker.state]} ", Tone.GOOD if is_up else STATE_TONE[broker.state])
-    yield Run(f"Broker {broker.id}", Tone.TITLE)
+    yield TextRun(f"{BROKER_STATE_SYMBOLS[broker.state]} ", Tone.GOOD if is_up else STATE_TONE[broker.state])
+    yield TextRun(f"Broker {broker.id}", Tone.TITLE)
     if not is_up:
-        yield Run(f" {absence(broker, state.times, state.now())}", STATE_TONE[broker.state])
+        yield TextRun(
+            f" {describe_broker_outage(broker, state.times, state.now())}", STATE_TONE[broker.state]
+        )
     elif broker.registered_at is not None:
-        yield Run(f" up since {state.times.short(broker.registered_at, state.now())}")
-    yield Run(f"  {whereabouts(broker)}".rstrip(), Tone.MUTED)
+        yield TextRun(f" up since {state.times.short(broker.registered_at, state.now())}")
+    yield TextRun(f"  {address_and_rack(broker)}".rstrip(), Tone.MUTED)
 
 
 def _heading_caption(broker: Broker, share: BrokerShare, *, is_unhealthy: bool) -> str:

@@ -6,28 +6,28 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
-from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, DirectoryUse
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, LogDirUsage
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
 from ktui.tui.cells.byte_rates import bytes_cell
-from ktui.tui.cells.rates import RateLook, SparkWidths
-from ktui.tui.text.faults import mark_for
+from ktui.tui.cells.rates import RateRenderer, SparkWidths
+from ktui.tui.text.faults import missing_value_text
 from ktui.tui.text.formats import DENIED, UNKNOWN, age, number, percent, signed_percent, size
-from ktui.tui.text.quorum_lag import has_log
+from ktui.tui.text.quorum_lag import has_current_log
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import Times
-from ktui.tui.text.words import CONTROLLER_SIGN, STATE_SIGN, STATE_TONE, STATE_WORD
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.text.words import BROKER_STATE_LABELS, BROKER_STATE_SYMBOLS, CONTROLLER_SYMBOL, STATE_TONE
 from ktui.widgets.charts.share_bar import share_bar
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, Run, Tone, line
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone, line
 
 
-def leaders_bar(spark_width: int) -> int:
+def leaders_bar_width(spark_width: int) -> int:
     """Return the width of the LEADERS bar for a sparkline width, or 0 if the terminal is too narrow for it."""
     return max(0, spark_width - 5)
 
 
-def disk_bar(spark_width: int) -> int:
+def disk_bar_width(spark_width: int) -> int:
     """Return the width of the disk usage bar for a sparkline width."""
     return max(0, spark_width // 2 - 1)
 
@@ -47,14 +47,14 @@ def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec
         ColumnSpec("rack", "RACK", 12, min_width=6, rank=7),
         ColumnSpec("state", "STATE", 14, min_width=13),
         ColumnSpec("since", "SINCE", 8, rank=9),
-        ColumnSpec("leaders", "LEADERS", leaders_bar(spark_width) + 7, Align.RIGHT),
+        ColumnSpec("leaders", "LEADERS", leaders_bar_width(spark_width) + 7, Align.RIGHT),
         ColumnSpec("replicas", "REPLICAS", 8, Align.RIGHT, rank=3),
         ColumnSpec("out", "OUT OF SYNC", 11, Align.RIGHT),
         ColumnSpec("skew", "SKEW", 6, Align.RIGHT, rank=6),
         ColumnSpec("size", "SIZE", 5, Align.RIGHT, rank=1),
-        ColumnSpec("disk", "DISK", max(len(DENIED), disk_bar(spark_width) + 5), Align.RIGHT, rank=1),
+        ColumnSpec("disk", "DISK", max(len(DENIED), disk_bar_width(spark_width) + 5), Align.RIGHT, rank=1),
         ColumnSpec("free", "FREE", 8, Align.RIGHT, rank=4),
-        rates.column(spark_width),
+        rates.message_rate_column(spark_width),
         rates.bytes_column(rank=2),
         *(metric_columns if has_counters else ()),
         ColumnSpec("version", "VERSION", 10, min_width=7, rank=5),
@@ -69,7 +69,7 @@ LOG_DIRECTORIES: Final = "log dirs"
 
 
 @frozen
-class Disk:
+class BrokerDiskSpace:
     """The total and usable bytes of all volumes that hold a broker's log directories."""
 
     total: int
@@ -80,7 +80,7 @@ class Disk:
         return percent(self.total - self.usable, self.total)
 
 
-def disk_of(directories: Sequence[DirectoryUse] | None) -> Disk | None:
+def total_disk_space(directories: Sequence[LogDirUsage] | None) -> BrokerDiskSpace | None:
     """Sum the disk space of log directories, or return None if there are none or any size is unknown.
 
     Directories with the same total and usable size are assumed to share a volume and are counted once.
@@ -92,24 +92,24 @@ def disk_of(directories: Sequence[DirectoryUse] | None) -> Disk | None:
         if directory.total_bytes is None or directory.usable_bytes is None:
             return None
         volumes.add((directory.total_bytes, directory.usable_bytes))
-    return Disk(sum(total for total, _ in volumes), sum(usable for _, usable in volumes))
+    return BrokerDiskSpace(sum(total for total, _ in volumes), sum(usable for _, usable in volumes))
 
 
 SORTS: Final = ("id", "leaders", "replicas", "out", "size", "disk", rates.RATE)
 GREATEST_FIRST: Final = frozenset(SORTS[1:])
-FULL: Final = (0.95, 0.85)
+DISK_USAGE_THRESHOLDS: Final = (0.95, 0.85)
 """The disk usage ratios at which the bar turns critical and warning, respectively."""
 _DAY_S: Final = 86_400
-NO_RATES: Final = RateLook(spark_width=SPARKS.narrow)
+NO_RATES: Final = RateRenderer(spark_width=SPARKS.narrow)
 
 
 def rows(
     snapshot: ClusterSnapshot,
-    times: Times,
+    times: TimeFormatter,
     now: float,
     sort: tuple[str, bool] = ("id", False),
     *,
-    look: RateLook = NO_RATES,
+    look: RateRenderer = NO_RATES,
     order: Sequence[int] | None = None,
 ) -> list[Row]:
     """Return a row for each broker, including missing brokers.
@@ -122,13 +122,13 @@ def rows(
     return [_broker_row(snapshot, by_id[broker_id], times, now, leaders, look) for broker_id in ids]
 
 
-def sorted_ids(snapshot: ClusterSnapshot, sort: tuple[str, bool], look: RateLook = NO_RATES) -> list[int]:
+def sorted_ids(snapshot: ClusterSnapshot, sort: tuple[str, bool], look: RateRenderer = NO_RATES) -> list[int]:
     """Return the broker IDs sorted by a column: ascending for the ID and descending for others, unless reversed."""
     column, is_reversed = sort
 
     def sort_key(broker: Broker) -> tuple[float, int]:
         if column == rates.RATE:
-            return rates.rates_order(look.rates, broker.id), broker.id
+            return rates.rate_sort_key(look.rates, broker.id), broker.id
         value = _sort_value(snapshot, broker, column)
         return -value if column in GREATEST_FIRST else value, broker.id
 
@@ -142,7 +142,7 @@ def _sort_value(snapshot: ClusterSnapshot, broker: Broker, column: str) -> float
         size_bytes = _total_replica_bytes(snapshot, broker)
         return -1.0 if size_bytes is None else size_bytes
     if column == "disk":
-        disk = disk_of(snapshot.sizes.directories.get(broker.id))
+        disk = total_disk_space(snapshot.sizes.directories.get(broker.id))
         return -1.0 if disk is None or not disk.total else 1 - disk.usable / disk.total
     values = {"leaders": share.leaders, "replicas": share.replicas, "out": share.replicas - share.in_sync}
     return float(values.get(column, broker.id))
@@ -176,45 +176,45 @@ class _LeaderTotals:
 def _broker_row(
     snapshot: ClusterSnapshot,
     broker: Broker,
-    times: Times,
+    times: TimeFormatter,
     now: float,
     leaders: _LeaderTotals,
-    renderer: RateLook,
+    renderer: RateRenderer,
 ) -> Row:
     cells = (
-        Run(str(broker.id)),
-        Run(address(broker)),
-        Run(safe(broker.rack) if broker.rack else "-", Tone.MUTED),
+        TextRun(str(broker.id)),
+        TextRun(broker_address(broker)),
+        TextRun(safe(broker.rack) if broker.rack else "-", Tone.MUTED),
         state_cell(broker, now, is_unanswered=snapshot.is_unanswered),
-        Run(_format_state_since(broker, times, now), Tone.MUTED),
-        *_partition_count_cells(snapshot, broker, leaders, leaders_bar(renderer.spark_width)),
-        Run(size(_total_replica_bytes(snapshot, broker))),
-        *_disk_cells(snapshot, broker, disk_bar(renderer.spark_width)),
+        TextRun(_format_state_since(broker, times, now), Tone.MUTED),
+        *_partition_count_cells(snapshot, broker, leaders, leaders_bar_width(renderer.spark_width)),
+        TextRun(size(_total_replica_bytes(snapshot, broker))),
+        *_disk_cells(snapshot, broker, disk_bar_width(renderer.spark_width)),
         *_rate_cells(broker.id, renderer),
-        Run(safe(broker.version or UNKNOWN), Tone.MUTED),
+        TextRun(safe(broker.version or UNKNOWN), Tone.MUTED),
     )
     return Row(broker.id, cells, sign=_broker_symbol(snapshot, broker))
 
 
-def address(broker: Broker) -> str:
+def broker_address(broker: Broker) -> str:
     """Return a broker's `host:port`, or the unknown marker if its host is not known."""
     return UNKNOWN if broker.host is None else safe(f"{broker.host}:{broker.port}")
 
 
-def whereabouts(broker: Broker) -> str:
+def address_and_rack(broker: Broker) -> str:
     """Return a broker's address and rack, omitting unknown parts.
 
     Neither is known for a broker that left before ktui connected.
     """
     rack = f"rack {safe(broker.rack)}" if broker.rack else ""
-    return ", ".join(filter(None, (address(broker) if broker.host else "", rack)))
+    return ", ".join(filter(None, (broker_address(broker) if broker.host else "", rack)))
 
 
 def _broker_symbol(snapshot: ClusterSnapshot, broker: Broker) -> str:
     """Return the symbol in front of a broker's row: its state if it is not up, or the controller symbol."""
     if broker.state is not BrokerState.UP:
-        return STATE_SIGN[broker.state]
-    return CONTROLLER_SIGN if is_controller(snapshot, broker.id) else ""
+        return BROKER_STATE_SYMBOLS[broker.state]
+    return CONTROLLER_SYMBOL if is_controller(snapshot, broker.id) else ""
 
 
 def is_controller(snapshot: ClusterSnapshot, broker: int) -> bool:
@@ -228,27 +228,27 @@ def state_cell(broker: Broker, now: float, *, is_unanswered: bool = False) -> Ce
     If `is_unanswered`, no broker responds, so `up` is shown as `no response`.
     """
     if is_unanswered and broker.state is BrokerState.UP:
-        return Run("no response", Tone.BAD)
-    label = STATE_WORD[broker.state]
+        return TextRun("no response", Tone.BAD)
+    label = BROKER_STATE_LABELS[broker.state]
     tone = STATE_TONE[broker.state]
     # A shutdown takes only seconds, and its label leaves no space for a duration.
     if broker.state in (BrokerState.UP, BrokerState.SHUTTING_DOWN) or broker.since is None:
-        return Run(label, tone)
-    return Run(f"{label} {age(now - broker.since)}", tone)
+        return TextRun(label, tone)
+    return TextRun(f"{label} {age(now - broker.since)}", tone)
 
 
-def absence(broker: Broker, times: Times, now: float) -> str:
+def describe_broker_outage(broker: Broker, times: TimeFormatter, now: float) -> str:
     """Describe a broker that is not up, such as `left at 18:39:44` or `has been fenced since 18:39:44`."""
     is_missing = broker.state is BrokerState.MISSING
-    verb = "left" if is_missing else f"has been {STATE_WORD[broker.state]}"
+    verb = "left" if is_missing else f"has been {BROKER_STATE_LABELS[broker.state]}"
     if broker.since is None:
-        return f"is {STATE_WORD[broker.state]}"
+        return f"is {BROKER_STATE_LABELS[broker.state]}"
     is_recent = now - broker.since < _DAY_S
     when = times.clock(broker.since) if is_recent else times.short(broker.since, now)
     return f"{verb} {('at' if is_recent else 'on') if is_missing else 'since'} {when}"
 
 
-def _format_state_since(broker: Broker, times: Times, now: float) -> str:
+def _format_state_since(broker: Broker, times: TimeFormatter, now: float) -> str:
     """Format the time at which a live broker registered, or at which any other broker entered its state."""
     if broker.state is BrokerState.UP and broker.registered_at is not None:
         return times.short(broker.registered_at, now)
@@ -260,37 +260,43 @@ def _partition_count_cells(
 ) -> tuple[Cell, ...]:
     """Return a broker's LEADERS, REPLICAS, OUT OF SYNC and SKEW cells."""
     if not snapshot.knows_topics:
-        return (Run(UNKNOWN),) * 4
+        return (TextRun(UNKNOWN),) * 4
     share = snapshot.shares.get(broker.id, BrokerShare())
     out_of_sync = share.replicas - share.in_sync
     is_up = broker.state is BrokerState.UP
     skew = leaders.skew(share.leaders) if is_up else "-"
     leader_share = share.leaders / leaders.all if leaders.all else 0.0
     return (
-        (*share_bar(leader_share, bar_width), Run(f"{number(share.leaders):>7}")),
-        Run(number(share.replicas) if snapshot.knows_replicas else UNKNOWN),
-        Run(
+        (*share_bar(leader_share, bar_width), TextRun(f"{number(share.leaders):>7}")),
+        TextRun(number(share.replicas) if snapshot.knows_replicas else UNKNOWN),
+        TextRun(
             number(out_of_sync) if snapshot.knows_replicas else UNKNOWN,
             Tone.WARN if out_of_sync else Tone.MUTED,
         ),
-        Run(skew, Tone.MUTED),
+        TextRun(skew, Tone.MUTED),
     )
 
 
-def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar_width: int) -> tuple[Cell, Run]:
+def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar_width: int) -> tuple[Cell, TextRun]:
     """Return a broker's disk usage and free space cells."""
-    directories: Mapping[int, Sequence[DirectoryUse]] = snapshot.sizes.directories
-    disk = disk_of(directories.get(broker.id)) if broker.state is BrokerState.UP else None
+    directories: Mapping[int, Sequence[LogDirUsage]] = snapshot.sizes.directories
+    disk = total_disk_space(directories.get(broker.id)) if broker.state is BrokerState.UP else None
     if disk is None:
-        mark = mark_for(snapshot, LOG_DIRECTORIES, f"broker {broker.id}")
-        return Run(mark, Tone.MUTED), Run(UNKNOWN, Tone.MUTED)
+        mark = missing_value_text(snapshot, LOG_DIRECTORIES, f"broker {broker.id}")
+        return TextRun(mark, Tone.MUTED), TextRun(UNKNOWN, Tone.MUTED)
     used = 1 - disk.usable / disk.total if disk.total else 0.0
-    tone = Tone.BAD if used >= FULL[0] else Tone.WARN if used >= FULL[1] else Tone.GOOD
-    cell = (*share_bar(used, bar_width, tone), Run(f"{disk.used_percent:>5}"))
-    return cell, Run(size(disk.usable), Tone.MUTED)
+    tone = (
+        Tone.BAD
+        if used >= DISK_USAGE_THRESHOLDS[0]
+        else Tone.WARN
+        if used >= DISK_USAGE_THRESHOLDS[1]
+        else Tone.GOOD
+    )
+    cell = (*share_bar(used, bar_width, tone), TextRun(f"{disk.used_percent:>5}"))
+    return cell, TextRun(size(disk.usable), Tone.MUTED)
 
 
-def _rate_cells(broker: int, renderer: RateLook) -> tuple[Cell, ...]:
+def _rate_cells(broker: int, renderer: RateRenderer) -> tuple[Cell, ...]:
     """Return a broker's message and byte rate cells, plus outgoing rate and idle ratio if broker metrics exist."""
     cells = (renderer.cell(broker), bytes_cell(renderer.rates.bytes_per_s(broker)))
     if not renderer.rates.exact:
@@ -298,24 +304,24 @@ def _rate_cells(broker: int, renderer: RateLook) -> tuple[Cell, ...]:
     out, idle = renderer.rates.bytes_out_per_s(broker), renderer.rates.handler_idle(broker)
     return (
         *cells,
-        Run(size(None if out is None else round(out)), Tone.MUTED),
-        Run(UNKNOWN if idle is None else f"{100 * idle:.0f}%", Tone.MUTED),
+        TextRun(size(None if out is None else round(out)), Tone.MUTED),
+        TextRun(UNKNOWN if idle is None else f"{100 * idle:.0f}%", Tone.MUTED),
     )
 
 
 def title(snapshot: ClusterSnapshot) -> Line:
     """Return the title of the broker list, such as `Brokers  3 known, 1 missing`."""
     if not snapshot.brokers_loaded:
-        return line(Run("Brokers", Tone.TITLE), Run("  loading…", Tone.MUTED))
+        return line(TextRun("Brokers", Tone.TITLE), TextRun("  loading…", Tone.MUTED))
     parts = [f"{len(snapshot.brokers):,} known"]
     for state in (BrokerState.MISSING, BrokerState.FENCED, BrokerState.SHUTTING_DOWN):
         count = sum(1 for broker in snapshot.brokers if broker.state is state)
         if count:
-            parts.append(f"{count:,} {STATE_WORD[state]}")
+            parts.append(f"{count:,} {BROKER_STATE_LABELS[state]}")
     if snapshot.is_unanswered:
         parts.append("none responding")
     tone = Tone.MUTED if len(parts) == 1 else Tone.BAD
-    return line(Run("Brokers", Tone.TITLE), Run(f"  {', '.join(parts)}", tone))
+    return line(TextRun("Brokers", Tone.TITLE), TextRun(f"  {', '.join(parts)}", tone))
 
 
 def controllers_line(snapshot: ClusterSnapshot) -> Line:
@@ -326,14 +332,14 @@ def controllers_line(snapshot: ClusterSnapshot) -> Line:
     quorum = snapshot.quorum
     if quorum is None:
         return ()
-    runs: list[Run] = [Run("Controllers", Tone.TITLE)]
+    runs: list[TextRun] = [TextRun("Controllers", Tone.TITLE)]
     for voter in quorum.voters:
         if voter.id == quorum.leader_id:
             runs.append(
-                Run(f"  {voter.id} {CONTROLLER_SIGN} leader (epoch {quorum.leader_epoch})", Tone.ACCENT)
+                TextRun(f"  {voter.id} {CONTROLLER_SYMBOL} leader (epoch {quorum.leader_epoch})", Tone.ACCENT)
             )
             continue
-        caught_up = has_log(snapshot, voter)
+        caught_up = has_current_log(snapshot, voter)
         status = {True: "caught up", False: "LAGGING", None: UNKNOWN}[caught_up]
-        runs.append(Run(f"  {voter.id} {status}", Tone.BAD if caught_up is False else Tone.MUTED))
+        runs.append(TextRun(f"  {voter.id} {status}", Tone.BAD if caught_up is False else Tone.MUTED))
     return tuple(runs)

@@ -6,12 +6,12 @@ from collections.abc import Callable, Iterable
 from typing import Final
 
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui.adapters.cluster.model import ClusterSnapshot, DirectoryUse
-from ktui.tui.text.formats import UNKNOWN, percent, size_in_words
+from ktui.adapters.cluster.model import ClusterSnapshot, LogDirUsage
+from ktui.tui.text.formats import UNKNOWN, percent, size_with_unit
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.setting_rows import SOURCE_WORDS, value_cell
+from ktui.tui.text.setting_rows import SOURCE_LABELS, value_cell
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone, line
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone, line
 
 COLUMNS: Final = (
     ColumnSpec("name", "NAME", 40, min_width=24),
@@ -19,7 +19,7 @@ COLUMNS: Final = (
     ColumnSpec("source", "SOURCE", 17),
     ColumnSpec("dynamic", "UPDATE", 10, rank=1),
 )
-LIVE: Final = frozenset({ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT})
+DYNAMIC_SOURCES: Final = frozenset({ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT})
 _SOURCE_ORDER: Final = (ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT, ConfigSource.STATIC)
 
 
@@ -39,12 +39,12 @@ def _source_rank(value: ConfigValue) -> int:
 def _config_row(value: ConfigValue) -> Row:
     is_set = value.source in _SOURCE_ORDER
     tone = Tone.NORMAL if is_set else Tone.MUTED
-    source = SOURCE_WORDS.get(str(value.source), str(value.source))
+    source = SOURCE_LABELS.get(str(value.source), str(value.source))
     cells = (
-        Run(safe(value.name), tone),
+        TextRun(safe(value.name), tone),
         value_cell(value, tone),
-        Run(source, Tone.ACCENT if value.source in LIVE else Tone.MUTED),
-        Run("restart" if value.is_read_only else "dynamic", Tone.MUTED),
+        TextRun(source, Tone.ACCENT if value.source in DYNAMIC_SOURCES else Tone.MUTED),
+        TextRun("restart" if value.is_read_only else "dynamic", Tone.MUTED),
     )
     return Row(value.name, cells)
 
@@ -54,14 +54,14 @@ def directory_lines(snapshot: ClusterSnapshot, broker: int) -> tuple[Line, ...]:
     return tuple(_directory_line(directory) for directory in snapshot.sizes.directories.get(broker, ()))
 
 
-def _directory_line(directory: DirectoryUse) -> Line:
+def _directory_line(directory: LogDirUsage) -> Line:
     """Format a log directory's path with its disk usage or its error."""
-    path = Run(f"log dir {safe(directory.path)}  ")
+    path = TextRun(f"log dir {safe(directory.path)}  ")
     if directory.error is not None:
-        return (path, Run(f"✕ {safe(directory.error)}", Tone.BAD))
+        return (path, TextRun(f"✕ {safe(directory.error)}", Tone.BAD))
     if directory.total_bytes is None or directory.usable_bytes is None:
-        return (path, Run(f"size {UNKNOWN}", Tone.MUTED))
+        return (path, TextRun(f"size {UNKNOWN}", Tone.MUTED))
     used = directory.total_bytes - directory.usable_bytes
-    text = f"{percent(used, directory.total_bytes)} of {size_in_words(directory.total_bytes)} used, "
-    cordoned = (Run("  cordoned: accepts no new partitions", Tone.WARN),) if directory.is_cordoned else ()
-    return line(path, Run(f"{text}{size_in_words(directory.usable_bytes)} free", Tone.MUTED), *cordoned)
+    text = f"{percent(used, directory.total_bytes)} of {size_with_unit(directory.total_bytes)} used, "
+    cordoned = (TextRun("  cordoned: accepts no new partitions", Tone.WARN),) if directory.is_cordoned else ()
+    return line(path, TextRun(f"{text}{size_with_unit(directory.usable_bytes)} free", Tone.MUTED), *cordoned)

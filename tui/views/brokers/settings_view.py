@@ -9,27 +9,27 @@ from textual.widget import Widget
 
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.client.requests.config_values import ConfigValue
-from ktui.adapters.cluster.model import Fault
-from ktui.tui.actions.page_stack import Place
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.brokers import BrokerHere
+from ktui.tui.kinds.brokers import SelectedBroker
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers import settings_rows as broker_settings
-from ktui.tui.views.fresh_reader import FreshReader
+from ktui.tui.views.fresh_reader import PeriodicReader
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.rows import RowModel, TupleModel
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 15.0
-Read = tuple[int, Mapping[str, ConfigValue]]
+BrokerConfigs = tuple[int, Mapping[str, ConfigValue]]
 """A broker ID and that broker's configs by name."""
 
 
@@ -50,14 +50,14 @@ class BrokerSettingsView(TableView):
         super().__init__(state)
         self._directories = LinesPanel(classes="footnote")
         self._broker = -1
-        self._reader: FreshReader[Read] = FreshReader(
+        self._reader: PeriodicReader[BrokerConfigs] = PeriodicReader(
             state, self, self._handle_result, self._fetch_configs, period_s=PERIOD_S
         )
 
     def content(self) -> Sequence[Widget]:
         return (self.table, self._directories)
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Show the configs of the location's broker and reload them."""
         if isinstance(place.subject, int) and place.subject != self._broker:
             self._broker, self._reader.error = place.subject, None
@@ -72,7 +72,7 @@ class BrokerSettingsView(TableView):
         self._directories.show(lines)
         super().update_view()
 
-    async def _fetch_configs(self, cluster: Cluster) -> Read:
+    async def _fetch_configs(self, cluster: LiveCluster) -> BrokerConfigs:
         """Fetch the current broker's configs, and return them with its ID."""
         broker = self._broker
         return broker, await read_configs(cluster.operator.admin, ConfigOwner.broker(broker))
@@ -95,16 +95,16 @@ class BrokerSettingsView(TableView):
         return TupleModel(broker_settings.rows(values, self.name_filter.matches))
 
     def title(self) -> Line:
-        name = Run(f"Broker {self._broker} configs", Tone.TITLE)
+        name = TextRun(f"Broker {self._broker} configs", Tone.TITLE)
         if self._configs is None:
-            return (name, Run("  not loaded", Tone.MUTED))
-        changed = sum(value.source in broker_settings.LIVE for value in self._configs.values())
+            return (name, TextRun("  not loaded", Tone.MUTED))
+        changed = sum(value.source in broker_settings.DYNAMIC_SOURCES for value in self._configs.values())
         return (
             name,
-            Run(f"  {counted(len(self._configs), 'config')}, {changed} set dynamically", Tone.MUTED),
+            TextRun(f"  {counted(len(self._configs), 'config')}, {changed} set dynamically", Tone.MUTED),
         )
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus any failure to refresh the configs."""
         return (*super().faults(), *self._reader.faults("configs", f"broker {self._broker}"))
 
@@ -121,6 +121,6 @@ class BrokerSettingsView(TableView):
         """Return the broker and the config under the cursor as the selection."""
         key = self.table.cursor_key
         return Selection(
-            thing=BrokerHere(self._broker),
+            thing=SelectedBroker(self._broker),
             setting=key if isinstance(key, str) else None,
         )

@@ -9,19 +9,19 @@ from textual import on
 from textual.widget import Widget
 
 from ktui.adapters.cluster.model import BrokerState
-from ktui.adapters.problems.model import Kind
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selected import Selection
-from ktui.tui.cells.rates import RATE, RateLook
+from ktui.tui.cells.rates import RATE, RateRenderer
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.brokers import BrokerHere
+from ktui.tui.kinds.brokers import SelectedBroker
 from ktui.tui.lists.kept_order import RESORT_S
 from ktui.tui.lists.slices import Steps
 from ktui.tui.views.brokers import rows as brokers
 from ktui.tui.views.brokers.details import BrokerDetails
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Go
+from ktui.tui.views.messages import Navigate
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel, TupleModel
@@ -74,7 +74,7 @@ class BrokersView(DetailedTableView):
         """The brokers that were not up or had a full disk when the screen was last opened."""
         self._should_select_unhealthy = False
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Show the list, and select a broker that has gone down or filled its disk since the last visit."""
         self._should_select_unhealthy = True
         super().show_location(place)
@@ -102,7 +102,7 @@ class BrokersView(DetailedTableView):
             brokers.rows(snapshot, state.times, state.now(), self.sort, look=renderer, order=order)
         )
 
-    def _stable_order(self, renderer: RateLook) -> Sequence[int]:
+    def _stable_order(self, renderer: RateRenderer) -> Sequence[int]:
         """Return the broker IDs in sort order. An order by rate is reused for a while, so that rows do not jump."""
         now, order = self.state.monotonic(), self._order
         can_reuse = (
@@ -134,7 +134,7 @@ class BrokersView(DetailedTableView):
         down = frozenset(
             broker.id for broker in self.state.snapshot.brokers if broker.state is not BrokerState.UP
         )
-        full = {problem.about.broker for problem in self.state.problems.of(Kind.DISK_FULL)}
+        full = {problem.about.broker for problem in self.state.problems.of(ProblemKind.DISK_FULL)}
         unhealthy = down | {broker for broker in full if broker is not None}
         if move_cursor and (new := down - self._unhealthy or unhealthy - self._unhealthy):
             self.table.move_to_key(min(new))
@@ -164,23 +164,23 @@ class BrokersView(DetailedTableView):
         """Handle `describe` by opening the selected broker's configs, and delegate other commands."""
         key = self.table.cursor_key
         if name == "describe" and isinstance(key, int):
-            self.post_message(Go(Place(ScreenName.BROKER_SETTINGS, key)))
+            self.post_message(Navigate(Location(ScreenName.BROKER_SETTINGS, key)))
         else:
             super().run_command(name)
 
     def current_selection(self) -> Selection:
         """Return the broker under the cursor as the selection."""
         key = self.table.cursor_key
-        return Selection(thing=BrokerHere(key) if isinstance(key, int) else None)
+        return Selection(thing=SelectedBroker(key) if isinstance(key, int) else None)
 
-    def history_location(self) -> Place | None:
+    def history_location(self) -> Location | None:
         """Return the location of the selected broker's events, or None if no broker is selected."""
         key = self.table.cursor_key
-        return Place(ScreenName.EVENTS, key) if isinstance(key, int) else None
+        return Location(ScreenName.EVENTS, key) if isinstance(key, int) else None
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
         """Navigate to the partitions of the selected broker."""
         event.stop()
         if isinstance(event.key, int):
-            self.post_message(Go(Place(ScreenName.BROKER, event.key)))
+            self.post_message(Navigate(Location(ScreenName.BROKER, event.key)))

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.groups.causes.finding import Finding, LagCause
-from ktui.tui.actions.page_stack import Place, ScreenName
-from ktui.tui.text.times import Times
-from ktui.tui.views.causes.words import TITLES, evidence, place
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.causes.words import TITLES, explain_finding, format_finding_position
 from ktui.tui.views.detailed_table import heading
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 from ktui.widgets.text.fitting import wrap_line
 
 COLUMNS: Final = (
@@ -25,44 +25,44 @@ _CRITICAL_CAUSES: Final = frozenset(
 )
 
 
-def rows(found: Sequence[Finding], times: Times, now: float) -> list[Row]:
+def rows(found: Sequence[Finding], times: TimeFormatter, now: float) -> list[Row]:
     """Return a row for each finding, keyed by its cause, topic and partition."""
     return [
         Row(
-            key_of(finding),
+            finding_key(finding),
             (
-                Run(TITLES[finding.cause], Tone.BAD if finding.cause in _CRITICAL_CAUSES else Tone.WARN),
-                Run(place(finding)),
-                Run("" if finding.since is None else times.short(finding.since, now), Tone.MUTED),
+                TextRun(TITLES[finding.cause], Tone.BAD if finding.cause in _CRITICAL_CAUSES else Tone.WARN),
+                TextRun(format_finding_position(finding)),
+                TextRun("" if finding.since is None else times.short(finding.since, now), Tone.MUTED),
             ),
         )
         for finding in found
     ]
 
 
-def key_of(finding: Finding) -> tuple[LagCause, str | None, int | None]:
+def finding_key(finding: Finding) -> tuple[LagCause, str | None, int | None]:
     """Return the row key of a finding: its cause, topic and partition."""
     return finding.cause, finding.topic, finding.partition
 
 
-def details(finding: Finding, now: float, width: int) -> Iterator[Line]:
+def finding_detail_lines(finding: Finding, now: float, width: int) -> Iterator[Line]:
     """Yield a heading and the finding's evidence and advice, wrapped to `width`."""
-    yield heading((Run(TITLES[finding.cause], Tone.TITLE),), width)
-    wrapped = wrap_line((Run(evidence(finding, now)),), width - 2 * len(_INDENT))
-    yield from ((Run(_INDENT), *line) for line in wrapped)
+    yield heading((TextRun(TITLES[finding.cause], Tone.TITLE),), width)
+    wrapped = wrap_line((TextRun(explain_finding(finding, now)),), width - 2 * len(_INDENT))
+    yield from ((TextRun(_INDENT), *line) for line in wrapped)
 
 
-def leads_to(finding: Finding, group: str) -> Place:
+def finding_location(finding: Finding, group: str) -> Location:
     """Return the location that a finding opens: its record if it has one, or else its topic or group.
 
     A broker problem opens the cluster events.
     """
     if finding.cause is LagCause.BROKER_TROUBLE:
-        return Place(ScreenName.EVENTS)
+        return Location(ScreenName.EVENTS)
     if finding.topic is None:
-        return Place(ScreenName.GROUP, group)
+        return Location(ScreenName.GROUP, group)
     if finding.partition is None:
-        return Place(ScreenName.TOPIC, finding.topic)
+        return Location(ScreenName.TOPIC, finding.topic)
     has_record = finding.offset is not None and finding.cause is not LagCause.BEYOND_END
     start = f"+{finding.offset}" if has_record else ""
-    return Place(ScreenName.TAIL, finding.topic, f"partition={finding.partition}", start)
+    return Location(ScreenName.TAIL, finding.topic, f"partition={finding.partition}", start)

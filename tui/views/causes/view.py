@@ -8,43 +8,48 @@ from typing import TYPE_CHECKING, ClassVar, Final, NamedTuple
 
 from textual import on
 
-from ktui.adapters.acls.model import exact
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.acls.model import quote_if_padded
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.groups.causes.facts import GroupFacts
 from ktui.adapters.groups.causes.finding import Finding, LagCause
-from ktui.adapters.groups.causes.inspection import Inspection
-from ktui.adapters.groups.causes.rules import judge
-from ktui.adapters.groups.causes.unsettled import is_unsettled, with_watched
+from ktui.adapters.groups.causes.inspection import GroupInspection
+from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.groups.causes.unsettled import is_inconclusive, with_known_stalls
 from ktui.adapters.groups.model import GroupDetail
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.groups import GroupHere
+from ktui.tui.kinds.groups import SelectedGroup
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.causes import rows
-from ktui.tui.views.causes.words import all_is_well, began_at, so_far, without_masked_keys
+from ktui.tui.views.causes.words import (
+    lag_start_time,
+    no_cause_message,
+    pending_diagnosis_message,
+    without_masked_keys,
+)
 from ktui.tui.views.detailed_table import DetailedTableView
-from ktui.tui.views.fresh_reader import FreshReader
+from ktui.tui.views.fresh_reader import PeriodicReader
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Go
+from ktui.tui.views.messages import Navigate
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel, TupleModel
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 2.0
-ANSWER_S: Final = 5.0
-OLD_S: Final = 10.0
+RESPONSE_TIMEOUT_S: Final = 5.0
+MAX_DIAGNOSIS_AGE_S: Final = 10.0
 """The age after which a diagnosis from an earlier visit is no longer shown."""
 _MAX_KEY_BYTES: Final = 20
 
 
-class Judged(NamedTuple):
+class LagDiagnosis(NamedTuple):
     """The result of inspecting a group once: the facts, the findings and whether they are still inconclusive."""
 
     facts: GroupFacts
@@ -81,40 +86,44 @@ class CausesView(DetailedTableView):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self._group = ""
-        self._inspection: Inspection | None = None
+        self._inspection: GroupInspection | None = None
         self._masks = Masks(state.settings.mask_rules)
         self._unknown_since = self._received_at = 0.0
         self._last_stuck: dict[str, tuple[Finding, int | None]] = {}
         """The last stuck-record finding for each group, with the offset that was committed at the time."""
-        self._reader: FreshReader[Judged] = FreshReader(
+        self._reader: PeriodicReader[LagDiagnosis] = PeriodicReader(
             state, self, self._handle_result, self._inspect_group, period_s=PERIOD_S
         )
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Show the diagnosis for the location's group, discarding a result that is out of date."""
         if str(place.subject) != self._group:
             self._group, self._inspection, self._reader.error = str(place.subject), None, None
             self._unknown_since = self.state.now()
             self._reader.invalidate()
-        if self.state.monotonic() - self._received_at > OLD_S:
+        if self.state.monotonic() - self._received_at > MAX_DIAGNOSIS_AGE_S:
             self._reader.value = None
         super().show_location(place)
 
-    async def _inspect_group(self, cluster: Cluster) -> Judged:
+    async def _inspect_group(self, cluster: LiveCluster) -> LagDiagnosis:
         """Poll the group once and diagnose its lag in a worker thread."""
         if self._inspection is None or self._inspection.group != self._group:
             snapshot = cluster.pictures.snapshot
-            self._inspection = Inspection(cluster.pool, snapshot, self._group, timeout_s=ANSWER_S)
+            self._inspection = GroupInspection(
+                cluster.pool, snapshot, self._group, timeout_s=RESPONSE_TIMEOUT_S
+            )
         facts = await self._inspection.poll()
         return await asyncio.to_thread(self._diagnose, facts, self.state.groups.details.get(facts.name))
 
-    def _diagnose(self, facts: GroupFacts, detail: GroupDetail | None) -> Judged:
+    def _diagnose(self, facts: GroupFacts, detail: GroupDetail | None) -> LagDiagnosis:
         """Diagnose the lag from the inspected facts and the group poller's data, hiding masked record keys.
 
         This is slow for a group with thousands of partitions.
         """
-        facts = with_watched(facts, detail)
-        return Judged(facts, without_masked_keys(judge(facts), self._masks), is_unsettled(facts))
+        facts = with_known_stalls(facts, detail)
+        return LagDiagnosis(
+            facts, without_masked_keys(diagnose_lag(facts), self._masks), is_inconclusive(facts)
+        )
 
     def _handle_result(self) -> None:
         """Remember the record that the group is stuck on, forget it once the offset moves, and refresh the view."""
@@ -136,7 +145,7 @@ class CausesView(DetailedTableView):
         super().update_view()
 
     @property
-    def _diagnosis(self) -> Judged | None:
+    def _diagnosis(self) -> LagDiagnosis | None:
         """Return the latest diagnosis, or None if there is none for the current group yet."""
         diagnosis = self._reader.value
         return diagnosis if diagnosis is not None and diagnosis.facts.name == self._group else None
@@ -165,7 +174,8 @@ class CausesView(DetailedTableView):
     @property
     def _selected_finding(self) -> Finding | None:
         return next(
-            (finding for finding in self._findings if rows.key_of(finding) == self.table.cursor_key), None
+            (finding for finding in self._findings if rows.finding_key(finding) == self.table.cursor_key),
+            None,
         )
 
     def build(self) -> Steps[RowModel]:
@@ -179,17 +189,17 @@ class CausesView(DetailedTableView):
         selected, diagnosis = self._selected_finding, self._diagnosis
         if selected is None or diagnosis is None:
             return ()
-        return tuple(rows.details(selected, diagnosis.facts.now, self.size.width))
+        return tuple(rows.finding_detail_lines(selected, diagnosis.facts.now, self.size.width))
 
     def title(self) -> Line:
-        name = Run(f"Why is {safe(exact(self._group))} lagging?", Tone.TITLE)
+        name = TextRun(f"Why is {safe(quote_if_padded(self._group))} lagging?", Tone.TITLE)
         # Prefer the start time from the problem list, so that all screens agree.
         began = self.state.problems.group_since(self._group)
         if began is None and self._diagnosis is not None:
-            began = began_at(self._diagnosis.facts, self._findings)
+            began = lag_start_time(self._diagnosis.facts, self._findings)
         if began is None:
             return (name,)
-        return (name, Run(f"  since {self.state.times.short(began, self.state.now())}", Tone.MUTED))
+        return (name, TextRun(f"  since {self.state.times.short(began, self.state.now())}", Tone.MUTED))
 
     def remarks(self) -> Sequence[Line]:
         """Return a note about how to skip the record at which the group was stopped, or about the observation time."""
@@ -197,16 +207,17 @@ class CausesView(DetailedTableView):
         if stopped is not None:
             at = "" if stopped.offset is None else f" @ {stopped.offset:,}"
             where = f"stopped at {safe(str(stopped.topic))}-{stopped.partition}{at}"
-            return ((Run(f"{where}: press {self.state.key('reset-offsets')} to skip it", Tone.WARN),),)
+            return ((TextRun(f"{where}: press {self.state.key('reset-offsets')} to skip it", Tone.WARN),),)
         if diagnosis is None or not diagnosis.is_unsettled:
             return ()
-        return ((Run(f"observing for {age(diagnosis.facts.watched_s)}…", Tone.MUTED),),)
+        return ((TextRun(f"observing for {age(diagnosis.facts.watched_s)}…", Tone.MUTED),),)
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus a failed inspection and each fact that could not be read."""
         unknown = {} if self._diagnosis is None else self._diagnosis.facts.unknown
         missing = [
-            Fault(f"{fact} unknown", "", reason, self._unknown_since) for fact, reason in unknown.items()
+            ReadFailure(f"{fact} unknown", "", reason, self._unknown_since)
+            for fact, reason in unknown.items()
         ]
         return (*super().faults(), *self._reader.faults("causes", f"group {self._group}"), *missing)
 
@@ -216,7 +227,9 @@ class CausesView(DetailedTableView):
             return (
                 "Inspecting the group…" if error is None else f"Cannot inspect the group: {safe(str(error))}."
             )
-        return (so_far if self._diagnosis.is_unsettled else all_is_well)(self._diagnosis.facts)
+        return (pending_diagnosis_message if self._diagnosis.is_unsettled else no_cause_message)(
+            self._diagnosis.facts
+        )
 
     def offered_commands(self) -> frozenset[str]:
         row_commands = {"open"} if self.table.cursor_key is not None else set()
@@ -224,7 +237,7 @@ class CausesView(DetailedTableView):
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the priority keys, labelling the offset reset "skip record" if the group is stuck on a record."""
-        group = self.current_selection().resource_as(GroupHere)
+        group = self.current_selection().resource_as(SelectedGroup)
         return (
             {**self.KEYS, "reset-offsets": "skip record"} if group is not None and group.record else self.KEYS
         )
@@ -233,24 +246,26 @@ class CausesView(DetailedTableView):
         """Return the group as the selection, with the topic, partition and stuck record of the current finding."""
         finding = self._stuck_before_stop or self._selected_finding
         if finding is None or finding.topic is None:
-            return Selection(thing=GroupHere(self._group))
+            return Selection(thing=SelectedGroup(self._group))
         partitions = {} if finding.partition is None else {finding.topic: (finding.partition,)}
         is_stuck = finding.cause is LagCause.STUCK_RECORD
-        group = GroupHere(self._group, _describe_record(finding) if is_stuck else "")
+        group = SelectedGroup(self._group, _describe_record(finding) if is_stuck else "")
         return Selection((finding.topic,), partitions, thing=group)
 
-    def history_location(self) -> Place | None:
+    def history_location(self) -> Location | None:
         """Return the location of the group's history."""
-        return Place(ScreenName.GROUP_HISTORY, self._group)
+        return Location(ScreenName.GROUP_HISTORY, self._group)
 
     def current_topic(self) -> str | None:
         """Return the topic of the selected finding, if it has one."""
         return None if self._selected_finding is None else self._selected_finding.topic
 
-    def location_for_command(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Location | None:
         """Return the location of the selected finding's record for `tail-here`, or None in any other case."""
         location = (
-            None if self._selected_finding is None else rows.leads_to(self._selected_finding, self._group)
+            None
+            if self._selected_finding is None
+            else rows.finding_location(self._selected_finding, self._group)
         )
         return (
             location if command == "tail-here" and location and location.screen == ScreenName.TAIL else None
@@ -261,7 +276,7 @@ class CausesView(DetailedTableView):
         """Navigate to the record, topic, group or events that the selected finding refers to."""
         event.stop()
         if self._selected_finding is not None:
-            self.post_message(Go(rows.leads_to(self._selected_finding, self._group)))
+            self.post_message(Navigate(rows.finding_location(self._selected_finding, self._group)))
 
 
 def _describe_record(finding: Finding) -> str:

@@ -11,20 +11,20 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.groups.causes.facts import GroupFacts, OpenTransaction
 from ktui.adapters.groups.causes.finding import (
-    Beyond,
-    BrokerFails,
-    FallsBehind,
+    BeyondEndEvidence,
+    BrokerEvidence,
     Finding,
-    GoesOn,
-    HeldUp,
     LagCause,
-    Left,
-    Lost,
-    Nobody,
-    StandsStill,
+    LostRecordsEvidence,
+    MemberChurnEvidence,
+    NoMembersEvidence,
+    OpenTransactionEvidence,
+    RebalanceEvidence,
+    StuckRecordEvidence,
+    ThroughputEvidence,
 )
 from ktui.adapters.groups.causes.standing import has_paused, is_off_by_one
-from ktui.adapters.groups.causes.unsettled import LONGEST_S, is_unsettled
+from ktui.adapters.groups.causes.unsettled import MAX_INSPECTION_S, is_inconclusive
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.text.formats import age, counted, number, rate
 from ktui.tui.text.sanitise import safe
@@ -59,7 +59,7 @@ def without_masked_keys(findings: Iterable[Finding], masks: Masks) -> tuple[Find
     )
 
 
-def place(finding: Finding) -> str:
+def format_finding_position(finding: Finding) -> str:
     """Format a finding's position, such as `orders-2 @ 1234`, or return "" if it applies to the whole group."""
     if finding.topic is None:
         return ""
@@ -67,38 +67,38 @@ def place(finding: Finding) -> str:
     return where if finding.offset is None else f"{where} @ {finding.offset}"
 
 
-def evidence(finding: Finding, now: float) -> str:
+def explain_finding(finding: Finding, now: float) -> str:
     """Return sentences that describe a finding's evidence and how to resolve it."""
     match finding.evidence:
-        case StandsStill() as observed:
+        case StuckRecordEvidence() as observed:
             return _explain_stuck_record(observed, finding, now)
-        case HeldUp() as observed:
+        case OpenTransactionEvidence() as observed:
             return _explain_open_transaction(observed, finding, now)
-        case Left(subject, times, within_s, is_at_one_record):
+        case MemberChurnEvidence(subject, times, within_s, is_at_one_record):
             record = " No member got past this record, so it may be the cause." if is_at_one_record else ""
             return (
                 f"{safe(subject)} left {times} times in {age(within_s)}, and each rebalance pauses "
                 f"consumption.{record} Check the consumer's log: the consumer either exits or exceeds "
                 "max.poll.interval.ms."
             )
-        case FallsBehind() as observed:
+        case ThroughputEvidence() as observed:
             return _explain_throughput(observed, finding)
-        case Nobody(unread, has_others):
+        case NoMembersEvidence(unread, has_others):
             subject = "No member is assigned to this topic" if has_others else "The group has no members"
             return f"{subject}, and {counted(unread, 'record')} {_waiting_phrase(unread)}."
-        case BrokerFails(broker, reason):
+        case BrokerEvidence(broker, reason):
             subject = "The partition has no leader" if broker is None else f"Broker {broker}"
             return f"{subject}: {safe(reason)}. See the cluster events for details."
-        case GoesOn(state, for_s, members, committed_at):
+        case RebalanceEvidence(state, for_s, members, committed_at):
             last = "" if committed_at is None else f", and the last commit was {age(now - committed_at)} ago"
             return (
                 f"The group has been in {safe(state)} for at least {age(for_s)} with "
                 f"{counted(members, 'member')}{last}. One member has not rejoined. The coordinator waits "
                 "until max.poll.interval.ms expires or, if the member has died, until its session times out."
             )
-        case Lost() as observed:
+        case LostRecordsEvidence() as observed:
             return _explain_lost_records(observed, now)
-        case Beyond(committed, end):
+        case BeyondEndEvidence(committed, end):
             return (
                 f"The committed offset is {number(committed)}, but the end offset is {number(end)}. The topic was"
                 " recreated or lost records. Consumers resume according to auto.offset.reset. To choose the offset"
@@ -106,7 +106,7 @@ def evidence(finding: Finding, now: float) -> str:
             )
 
 
-def _explain_stuck_record(observed: StandsStill, finding: Finding, now: float) -> str:
+def _explain_stuck_record(observed: StuckRecordEvidence, finding: Finding, now: float) -> str:
     """Explain that a consumer is stuck on a record or has never committed, with any caveats."""
     subject = "The consumer" if observed.client is None else f"Client {safe(observed.client)}"
     duration = "" if finding.since is None else f" for {age(now - finding.since)}"
@@ -159,7 +159,7 @@ def _waiting_phrase(count: int) -> str:
     return "is waiting" if count == 1 else "are waiting"
 
 
-def _explain_open_transaction(observed: HeldUp, finding: Finding, now: float) -> str:
+def _explain_open_transaction(observed: OpenTransactionEvidence, finding: Finding, now: float) -> str:
     """Explain which open transaction blocks read_committed consumers, and what to do about it."""
     transaction = observed.transaction
     name = transaction.transactional_id
@@ -215,7 +215,7 @@ def _describe_timeout(transaction: OpenTransaction, now: float) -> str:
     return f"It times out in {age(left_s)}, and the coordinator then aborts it."
 
 
-def _explain_throughput(observed: FallsBehind, finding: Finding) -> str:
+def _explain_throughput(observed: ThroughputEvidence, finding: Finding) -> str:
     """Explain lag caused by a hot partition, too few members or slow consumers, comparing the two rates."""
     rates = f"Producers write {rate(observed.written)} records per second and the group consumes {rate(observed.read)}"
     if finding.cause is LagCause.HOT_PARTITION:
@@ -248,7 +248,7 @@ def _format_key(key: bytes) -> str:
     return text if len(text) <= _MAX_KEY_LENGTH else f"{text[:_MAX_KEY_LENGTH]}…"
 
 
-def _explain_lost_records(observed: Lost, now: float) -> str:
+def _explain_lost_records(observed: LostRecordsEvidence, now: float) -> str:
     """Explain that retention has deleted, or is about to delete, records that were not consumed."""
     if observed.count:
         older = "" if observed.older_than is None else f" older than {age(now - observed.older_than)}"
@@ -267,7 +267,7 @@ def _was_or_were(count: int) -> str:
     return "was" if count == 1 else "were"
 
 
-def began_at(facts: GroupFacts, findings: Sequence[Finding]) -> float | None:
+def lag_start_time(facts: GroupFacts, findings: Sequence[Finding]) -> float | None:
     """Return when the group began to lag, or None if there are no findings or the time is unknown.
 
     This is the earliest start time of any finding, or else the timestamp of the oldest unconsumed record.
@@ -279,14 +279,14 @@ def began_at(facts: GroupFacts, findings: Sequence[Finding]) -> float | None:
     return min(known or (at for at in unread if at <= facts.now), default=None) if findings else None
 
 
-def so_far(facts: GroupFacts) -> str:
+def pending_diagnosis_message(facts: GroupFacts) -> str:
     """Return the message shown while the group is still being observed, with its lag and the time remaining."""
     lag = sum(part.lag for part in facts.parts)
     backlog = f"{counted(lag, 'record')} {_waiting_phrase(lag)}. " if lag else ""
-    return f"{backlog}The diagnosis will be ready within {age(max(1.0, LONGEST_S - facts.watched_s))}."
+    return f"{backlog}The diagnosis will be ready within {age(max(1.0, MAX_INSPECTION_S - facts.watched_s))}."
 
 
-def all_is_well(facts: GroupFacts) -> str:
+def no_cause_message(facts: GroupFacts) -> str:
     """Return the message shown when no cause was found.
 
     It says that the group is not lagging, or why its lag or the cause of the lag is unknown.
@@ -303,7 +303,7 @@ def all_is_well(facts: GroupFacts) -> str:
         )
     if lag and facts.unknown:
         return f"It is unknown why {backlog}."
-    if lag and is_unsettled(facts):
+    if lag and is_inconclusive(facts):
         return f"The group was not observed for long enough to tell why {backlog}."
     if paused := next((part for part in facts.parts if has_paused(part, facts.now)), None):
         where, for_s = (
@@ -318,12 +318,15 @@ def all_is_well(facts: GroupFacts) -> str:
     if facts.is_partial:
         return "The lag is unknown: you are not authorized to describe all of the group's topics."
     if all(part.committed is None for part in facts.parts):
-        return doubt(facts) or "The group has no committed offsets on topics that you can describe."
+        return (
+            uncommitted_partitions_message(facts)
+            or "The group has no committed offsets on topics that you can describe."
+        )
     where = " on the topics that you can describe" if facts.is_empty and not facts.knows_past else ""
-    return doubt(facts) or f"The group is not lagging{where}."
+    return uncommitted_partitions_message(facts) or f"The group is not lagging{where}."
 
 
-def doubt(facts: GroupFacts) -> str | None:
+def uncommitted_partitions_message(facts: GroupFacts) -> str | None:
     """Return a caveat about non-empty partitions without committed offsets, or None if there are none."""
     uncommitted = sum(
         part.committed is None and part.begins_at is None and (part.end or 0) > (part.start or 0)

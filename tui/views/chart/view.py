@@ -8,17 +8,17 @@ from typing import ClassVar, Final
 
 from textual.widget import Widget
 
-from ktui.adapters.rates.view import EMPTY_VIEW
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.adapters.rates.view import EMPTY_RATES
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.exports.new_files import write_new
+from ktui.tui.exports.new_files import write_new_files
 from ktui.tui.text import chart_data as chart
-from ktui.tui.text.chart_data import SPANS, ChartQuestion, Measure
+from ktui.tui.text.chart_data import SPANS, ChartQuery, ThroughputMeasure
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Say
 from ktui.tui.views.view import View
 from ktui.widgets.charts.chart_data import ChartData
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _SPAN_STEPS: Final = {"shorter": -1, "longer": 1}
 
@@ -53,9 +53,9 @@ class ChartView(View):
         self._chart = Chart(glyphs=state.glyphs)
         self._chart.can_focus = True
         self._subject: chart.ChartSubject = None
-        self._measure = Measure.MESSAGES
+        self._measure = ThroughputMeasure.MESSAGES
         self._span = 0
-        self._last_query: ChartQuestion | None = None
+        self._last_query: ChartQuery | None = None
 
     def content(self) -> Sequence[Widget]:
         return (self._chart,)
@@ -63,7 +63,7 @@ class ChartView(View):
     def focus_content(self) -> None:
         self._chart.focus()
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         self._subject = place.subject
         super().show_location(place)
 
@@ -75,25 +75,25 @@ class ChartView(View):
         self._last_query = query
         self._chart.show(self._build_chart_data(query), at_once=is_new_query)
 
-    def _current_query(self) -> ChartQuestion:
+    def _current_query(self) -> ChartQuery:
         """Return the chart's current subject, measure, time range and time zone."""
         times = self.state.times
         zone = UTC if times.is_utc else times.zone
-        return ChartQuestion(self._subject, self._measure, SPANS[self._span], zone)
+        return ChartQuery(self._subject, self._measure, SPANS[self._span], zone)
 
-    def _build_chart_data(self, query: ChartQuestion) -> ChartData:
+    def _build_chart_data(self, query: ChartQuery) -> ChartData:
         """Compute the series and event markers for a chart query from the current rates and timeline."""
         state = self.state
-        now = state.now() if state.rates is EMPTY_VIEW else max(state.now(), state.rates.at)
+        now = state.now() if state.rates is EMPTY_RATES else max(state.now(), state.rates.at)
         return chart.chart_data(query, state.rates, state.snapshot, now, state.timeline)
 
     def title(self) -> Line:
         """Return the title, with the available measures and the active one highlighted."""
-        runs = [Run("Chart", Tone.TITLE), Run(" ")]
-        for measure in Measure:
+        runs = [TextRun("Chart", Tone.TITLE), TextRun(" ")]
+        for measure in ThroughputMeasure:
             is_active = measure is self._measure
             text = f" [{measure.value}]" if is_active else f"  {measure.value} "
-            runs.append(Run(text, Tone.ACCENT if is_active else Tone.MUTED))
+            runs.append(TextRun(text, Tone.ACCENT if is_active else Tone.MUTED))
         return tuple(runs)
 
     def remarks(self) -> Sequence[Line]:
@@ -102,7 +102,7 @@ class ChartView(View):
         for number, span in enumerate(SPANS):
             is_active = number == self._span
             text = f" [{span.words}]" if is_active else f"  {span.words} "
-            runs.append(Run(text, Tone.ACCENT if is_active else Tone.MUTED))
+            runs.append(TextRun(text, Tone.ACCENT if is_active else Tone.MUTED))
         return (tuple(runs),)
 
     def offered_commands(self) -> frozenset[str]:
@@ -112,7 +112,11 @@ class ChartView(View):
         """Switch the measure, change the time range or export the chart."""
         match name:
             case "next-tab":
-                self._measure = Measure.BYTES if self._measure is Measure.MESSAGES else Measure.MESSAGES
+                self._measure = (
+                    ThroughputMeasure.BYTES
+                    if self._measure is ThroughputMeasure.MESSAGES
+                    else ThroughputMeasure.MESSAGES
+                )
             case "shorter" | "longer":
                 self._span = min(len(SPANS) - 1, max(0, self._span + _SPAN_STEPS[name]))
             case "export":
@@ -124,20 +128,20 @@ class ChartView(View):
         # All charts share one timestamp while paused, so the file name needs the measure and range too.
         variant = f"{self._measure.value}-{SPANS[self._span].words.replace(' ', '')}"
         stem = f"{chart.file_stem(self._subject, self.state.now())}-{variant}"
-        return write_new(stem, {"txt": [self._chart.export_text()], "svg": [self._chart.export_svg()]})
+        return write_new_files(stem, {"txt": [self._chart.export_text()], "svg": [self._chart.export_svg()]})
 
     def visible_topics(self) -> Collection[str]:
         """Return the topics in the chart."""
-        return chart.names_of(self._subject)
+        return chart.subject_topics(self._subject)
 
     def current_topic(self) -> str | None:
         """Return the first topic in the chart, or None if the chart has no topics."""
-        names = chart.names_of(self._subject)
+        names = chart.subject_topics(self._subject)
         return names[0] if names else None
 
-    def location_for_command(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Location | None:
         """Return this chart's own location for the `chart` command, or None for other commands."""
-        return Place(ScreenName.CHART, self._subject) if command == "chart" else None
+        return Location(ScreenName.CHART, self._subject) if command == "chart" else None
 
     def clipboard_text(self) -> str | None:
         """Return the chart as plain text."""

@@ -18,54 +18,54 @@ from ktui.adapters.changes.operations.pause_connector import PauseConnector
 from ktui.adapters.changes.operations.restart_connector import RestartConnector
 from ktui.adapters.changes.operations.resume_connector import ResumeConnector
 from ktui.adapters.changes.operations.stop_connector import StopConnector
-from ktui.adapters.changes.plan import Outcome
-from ktui.adapters.changes.registry import operation_of
+from ktui.adapters.changes.plan import ChangeOutcome
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.connectors.clusters import worker_at
-from ktui.adapters.connectors.configuration import Configuration
-from ktui.adapters.connectors.worker import Worker
+from ktui.adapters.connectors.configuration import ConnectorConfig
+from ktui.adapters.connectors.worker import ConnectWorker
 from ktui.tui.actions.selected import Selection
-from ktui.tui.console.asking import on_feed
-from ktui.tui.dialogs.asking import ask_and_show
+from ktui.tui.console.asking import run_on_feed
+from ktui.tui.dialogs.asking import run_form_flow
 from ktui.tui.dialogs.host import DialogHost, show_change
-from ktui.tui.kinds.connectors import ConnectorHere
+from ktui.tui.kinds.connectors import SelectedConnector
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors.forms import (
-    CLASS,
-    NAME,
+    CLASS_FIELD,
+    NAME_FIELD,
+    ConfigValidator,
     CreateConnectorForm,
     EditConnectorForm,
-    Try,
-    emptied,
-    short_names,
-    values_of,
+    changed_configs,
+    classes_by_short_name,
+    cleared_configs,
 )
 from ktui.widgets.forms.form import FormScreen, Values
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
-Open = Callable[[DialogHost, Selection], Awaitable[Any]]
-Kind = Callable[[Worker, str], ConnectorChange]
-NONE_HERE: Final = "No connector is selected."
+ConnectorCommand = Callable[[DialogHost, Selection], Awaitable[Any]]
+ConnectorChangeFactory = Callable[[ConnectWorker, str], ConnectorChange]
+NO_CONNECTOR_SELECTED: Final = "No connector is selected."
 
 
-def _selected_connector(chosen: Selection) -> ConnectorHere:
+def _selected_connector(chosen: Selection) -> SelectedConnector:
     """Return the selected connector. Raises ConfigError if no connector is selected."""
-    selected = chosen.resource_as(ConnectorHere)
+    selected = chosen.resource_as(SelectedConnector)
     if selected is None:
-        raise ConfigError(NONE_HERE)
+        raise ConfigError(NO_CONNECTOR_SELECTED)
     return selected
 
 
-def _immediate_command(create_change: Kind, progress_label: str) -> Open:
+def _immediate_command(create_change: ConnectorChangeFactory, progress_label: str) -> ConnectorCommand:
     """Return a command that applies a change to the selected connector without asking for confirmation."""
 
     async def change(app: DialogHost, selection: Selection) -> None:
         """Plan and apply the change, then report its outcome in a notification."""
         selected = _selected_connector(selection)
 
-        async def plan_and_apply(cluster: Cluster) -> Outcome:
+        async def plan_and_apply(cluster: LiveCluster) -> ChangeOutcome:
             plan = await cluster.operator.plan(
                 create_change(worker_at(cluster.target, selected.connect), selected.name)
             )
@@ -73,25 +73,25 @@ def _immediate_command(create_change: Kind, progress_label: str) -> Open:
 
         app.release_keys()
         with app.progress_notification(f"{progress_label} {selected.name}…"):
-            outcome = await on_feed(app.state.feed, plan_and_apply)
+            outcome = await run_on_feed(app.state.feed, plan_and_apply)
         notify = app.say if outcome.is_done else partial(app.refuse, was_made=True)
         notify(safe(" ".join((outcome.sentence, *outcome.notes))))
 
     return change
 
 
-def _confirmed_command(create_change: Kind, title: str, action: str) -> Open:
+def _confirmed_command(create_change: ConnectorChangeFactory, title: str, action: str) -> ConnectorCommand:
     """Return a command that opens a confirmation dialog for a change to the selected connector."""
 
     async def change(app: DialogHost, selection: Selection) -> None:
         """Open the confirmation dialog for the selected connector."""
         selected = _selected_connector(selection)
 
-        async def find_worker(cluster: Cluster) -> Worker:
+        async def find_worker(cluster: LiveCluster) -> ConnectWorker:
             return worker_at(cluster.target, selected.connect)
 
         await show_change(
-            app, create_change(await on_feed(app.state.feed, find_worker), selected.name), title, action
+            app, create_change(await run_on_feed(app.state.feed, find_worker), selected.name), title, action
         )
 
     return change
@@ -101,17 +101,20 @@ async def edit(app: DialogHost, chosen: Selection) -> None:
     """Open a form for editing the selected connector's config, then show the plan for confirmation."""
     selected = _selected_connector(chosen)
 
-    async def fetch_config(cluster: Cluster) -> tuple[Worker, Configuration]:
+    async def fetch_config(cluster: LiveCluster) -> tuple[ConnectWorker, ConnectorConfig]:
         """Return the connector's Connect worker and its current config."""
         worker = worker_at(cluster.target, selected.connect)
         return worker, await worker.configuration(selected.name)
 
-    worker, current = await on_feed(app.state.feed, fetch_config)
+    worker, current = await run_on_feed(app.state.feed, fetch_config)
 
     def build_change(form_values: Values) -> EditConnector:
         """Build the config change from the form's values."""
         return EditConnector(
-            worker, selected.name, values_of(form_values, current), emptied(form_values, current)
+            worker,
+            selected.name,
+            changed_configs(form_values, current),
+            cleared_configs(form_values, current),
         )
 
     await _run_config_form(
@@ -124,20 +127,22 @@ async def edit(app: DialogHost, chosen: Selection) -> None:
 
 async def create(app: DialogHost, chosen: Selection) -> None:
     """Open a form for creating a connector, then show the plan for confirmation."""
-    selected = chosen.resource_as(ConnectorHere)
+    selected = chosen.resource_as(SelectedConnector)
 
-    async def fetch_classes(cluster: Cluster) -> tuple[Worker, tuple[str, ...]]:
+    async def fetch_classes(cluster: LiveCluster) -> tuple[ConnectWorker, tuple[str, ...]]:
         """Return the Connect worker and the connector classes that it provides."""
         worker = worker_at(cluster.target, None if selected is None else selected.connect)
         return worker, await worker.plugin_classes()
 
-    worker, classes = await on_feed(app.state.feed, fetch_classes)
+    worker, classes = await run_on_feed(app.state.feed, fetch_classes)
 
     def build_change(form_values: Values) -> CreateConnector:
         """Build the change from the form's values, expanding a short class name."""
-        class_name = short_names(classes).get(form_values[CLASS].strip(), form_values[CLASS])
+        class_name = classes_by_short_name(classes).get(
+            form_values[CLASS_FIELD].strip(), form_values[CLASS_FIELD]
+        )
         return CreateConnector(
-            worker, form_values[NAME].strip(), values_of({**form_values, CLASS: class_name})
+            worker, form_values[NAME_FIELD].strip(), changed_configs({**form_values, CLASS_FIELD: class_name})
         )
 
     await _run_config_form(
@@ -147,7 +152,7 @@ async def create(app: DialogHost, chosen: Selection) -> None:
 
 async def _run_config_form(
     app: DialogHost,
-    make_form: Callable[[Try], FormScreen],
+    make_form: Callable[[ConfigValidator], FormScreen],
     build_change: Callable[[Values], ConnectorChange],
     title: str,
 ) -> None:
@@ -156,15 +161,15 @@ async def _run_config_form(
     async def validate(form_values: Values) -> None:
         """Validate the form's values by planning the change. Raises AdapterError if they are rejected."""
         to_change = build_change(form_values)
-        operation_of(to_change).check(to_change)
-        await on_feed(app.state.feed, lambda cluster: cluster.operator.plan(to_change))
+        operation_for(to_change).check(to_change)
+        await run_on_feed(app.state.feed, lambda cluster: cluster.operator.plan(to_change))
 
     async def to_change(form_values: Values) -> ConnectorChange:
         """Convert the accepted form values to a change."""
         return build_change(form_values)
 
     action = title.partition(" ")[0]
-    await ask_and_show(app, lambda: make_form(validate), to_change, title=title, action=action)
+    await run_form_flow(app, lambda: make_form(validate), to_change, title=title, action=action)
 
 
 restart: Final = _immediate_command(RestartConnector, "Restarting the failed instances of")

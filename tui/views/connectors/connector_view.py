@@ -9,32 +9,36 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from textual import on
 
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.groups.model import GroupDetail
-from ktui.adapters.groups.view import NOTHING, Wanted
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.adapters.groups.view import NO_INTEREST, GroupInterest
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selected import Selection
-from ktui.tui.console.asking import on_feed
+from ktui.tui.console.asking import run_on_feed
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.connectors import ConnectorHere
+from ktui.tui.kinds.connectors import SelectedConnector
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors import page_rows
-from ktui.tui.views.connectors.lines import failures
-from ktui.tui.views.connectors.view import ON_CONNECTOR, keys_on, unknown_text
-from ktui.tui.views.fresh_reader import FreshReader
+from ktui.tui.views.connectors.lines import connector_failures
+from ktui.tui.views.connectors.view import (
+    CONNECTOR_COMMANDS,
+    connector_priority_keys,
+    connectors_unavailable_message,
+)
+from ktui.tui.views.fresh_reader import PeriodicReader
 from ktui.tui.views.groups import group_rows
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Go, Say
+from ktui.tui.views.messages import Navigate, Say
 from ktui.tui.views.tabbed_view import TabbedView
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import Row, TupleModel
-from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui.adapters.connectors.failed_record import FailedAt
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.connectors.failed_record import FailedRecordLocation
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 5.0
 
@@ -93,7 +97,7 @@ class ConnectorView(TabbedView):
         super().__init__(
             state, {tab: BigTable(columns) for tab, columns in _COLUMNS.items()}, wraps_facts=True
         )
-        self._readers: dict[str, FreshReader[Any]] = {}
+        self._readers: dict[str, PeriodicReader[Any]] = {}
 
     @property
     def _connector(self) -> Connector | None:
@@ -110,7 +114,7 @@ class ConnectorView(TabbedView):
         """Switch to another connector, and create readers for the tabs that query the Connect worker."""
         super().set_subject(subject)
         self._readers = {
-            tab: FreshReader(
+            tab: PeriodicReader(
                 self.state,
                 self,
                 self._handle_result,
@@ -120,7 +124,7 @@ class ConnectorView(TabbedView):
             for tab in (_FETCHED_TABS if self.state.player is None else ())
         }
 
-    async def _fetch_tab(self, tab: ConnectorTab, key: str, cluster: Cluster) -> Any:
+    async def _fetch_tab(self, tab: ConnectorTab, key: str, cluster: LiveCluster) -> Any:
         """Fetch the connector's active topics, offsets or config from the Connect worker, depending on the tab."""
         from ktui.adapters.connectors.clusters import worker_at
 
@@ -142,7 +146,9 @@ class ConnectorView(TabbedView):
     def update_view(self) -> None:
         """Refresh the summary and the active tab, and fetch the tab's data again if it is due."""
         connector = self._connector
-        self.show_facts(() if connector is None else tuple(page_rows.facts(connector, self.state.groups)))
+        self.show_facts(
+            () if connector is None else tuple(page_rows.summary_lines(connector, self.state.groups))
+        )
         if self.tab in self._readers and connector is not None and not self._shows_group_offsets:
             self._readers[self.tab].refresh_if_due()
         self._show_rows()
@@ -165,7 +171,7 @@ class ConnectorView(TabbedView):
         table.show(TupleModel([] if connector is None else self._active_tab_rows(connector)))
         is_sink = connector is not None and connector.group is not None and self.state.player is None
         has_record = is_sink and self.tab == ConnectorTab.TASKS and "open" in self.offered_commands()
-        self.show_tabs((Run("enter: show failing record", Tone.MUTED),) if has_record else ())
+        self.show_tabs((TextRun("enter: show failing record", Tone.MUTED),) if has_record else ())
 
     def _active_tab_rows(self, connector: Connector) -> list[Row]:
         """Return the filtered rows of the active tab."""
@@ -192,7 +198,7 @@ class ConnectorView(TabbedView):
         snapshot = self.state.connectors
         if connector is None:
             if snapshot.connectors is None:
-                return unknown_text(snapshot)
+                return connectors_unavailable_message(snapshot)
             return f"Connector {safe(self.subject)} does not exist."
         if not self.name_filter.is_empty:
             return self.name_filter.no_match_message
@@ -216,35 +222,37 @@ class ConnectorView(TabbedView):
     def title(self) -> Line:
         return page_rows.title(self.subject, self._connector)
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus any failure to refresh the connector list or the active tab."""
         snapshot, reader = self.state.connectors, self._readers.get(self.tab)
         is_stale = snapshot.reason is not None and snapshot.connectors is not None
         stale = (
-            (Fault("connectors", "Kafka Connect", snapshot.reason or "", snapshot.since),) if is_stale else ()
+            (ReadFailure("connectors", "Kafka Connect", snapshot.reason or "", snapshot.since),)
+            if is_stale
+            else ()
         )
         return (*super().faults(), *stale, *(() if reader is None else reader.faults(self.tab)))
 
-    def wanted_groups(self) -> Wanted:
+    def wanted_groups(self) -> GroupInterest:
         """Return a request to poll the connector's consumer group, if it has one."""
         connector = self._connector
         if connector is None or connector.group is None:
-            return NOTHING
-        return Wanted(has_list=True, groups=frozenset({connector.group}))
+            return NO_INTEREST
+        return GroupInterest(has_list=True, groups=frozenset({connector.group}))
 
     def offered_commands(self) -> frozenset[str]:
         """Return the tab and connector commands, or no commands if the connector is unknown."""
         connector = self._connector
         if connector is None:
             return frozenset()
-        offered = {"next-tab", "copy", "filter", *ON_CONNECTOR}
+        offered = {"next-tab", "copy", "filter", *CONNECTOR_COMMANDS}
         if self._can_open_row(connector):
             offered.add("open")
         return frozenset(offered)
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the priority keys, which include restart only if something has failed."""
-        return keys_on(self._connector, self.KEYS)
+        return connector_priority_keys(self._connector, self.KEYS)
 
     def _can_open_row(self, connector: Connector) -> bool:
         """Return whether the selected row has a stack trace or a topic to open."""
@@ -255,7 +263,7 @@ class ConnectorView(TabbedView):
     def _selected_trace(self, connector: Connector) -> str | None:
         """Return the stack trace of the task or connector under the cursor, or None if it has none."""
         key = self.table.cursor_key
-        if key == page_rows.ITSELF:
+        if key == page_rows.CONNECTOR_ROW_KEY:
             return connector.trace
         return next((task.trace for task in connector.tasks if task.id == key), None)
 
@@ -265,7 +273,7 @@ class ConnectorView(TabbedView):
         return (
             Selection()
             if connector is None
-            else Selection(thing=ConnectorHere(connector.name, connector.connect))
+            else Selection(thing=SelectedConnector(connector.name, connector.connect))
         )
 
     def current_topic(self) -> str | None:
@@ -283,7 +291,7 @@ class ConnectorView(TabbedView):
         """Return the full stack traces on the trace tab, or the selected row on any other tab."""
         connector = self._connector
         if self.tab == ConnectorTab.TRACE and connector is not None and self.table.cursor_key is not None:
-            return "\n".join(trace for _, trace in failures(connector) if trace)
+            return "\n".join(trace for _, trace in connector_failures(connector) if trace)
         return super().clipboard_text()
 
     # Navigation
@@ -311,12 +319,12 @@ class ConnectorView(TabbedView):
             self.tab in (ConnectorTab.TOPICS, ConnectorTab.OFFSETS)
             and (topic := self.current_topic()) is not None
         ):
-            self.post_message(Go(Place(ScreenName.TOPIC, topic)))
+            self.post_message(Navigate(Location(ScreenName.TOPIC, topic)))
 
     async def _open_failing_record(self, connector: Connector, trace: str) -> None:
         """Find the record on which a task failed and navigate to it, or show the trace tab if it cannot be found."""
         try:
-            failed = await on_feed(
+            failed = await run_on_feed(
                 self.state.feed, lambda cluster: _find_failing_record(cluster, connector, trace)
             )
         except AdapterError as error:
@@ -333,12 +341,14 @@ class ConnectorView(TabbedView):
             self.post_message(Say("The task failed on this record or shortly after it."))
         start = f"+{position.offset}"
         self.post_message(
-            Go(Place(ScreenName.TAIL, position.topic, f"partition={position.partition}", start))
+            Navigate(Location(ScreenName.TAIL, position.topic, f"partition={position.partition}", start))
         )
 
 
-async def _find_failing_record(cluster: Cluster, connector: Connector, trace: str) -> FailedAt | None:
+async def _find_failing_record(
+    cluster: LiveCluster, connector: Connector, trace: str
+) -> FailedRecordLocation | None:
     """Locate the record on which a task failed, or return None if it cannot be identified."""
-    from ktui.adapters.connectors.failed_record import failed_record
+    from ktui.adapters.connectors.failed_record import find_failed_record
 
-    return await failed_record(cluster.pool, cluster.pictures.snapshot(), connector, trace)
+    return await find_failed_record(cluster.pool, cluster.pictures.snapshot(), connector, trace)

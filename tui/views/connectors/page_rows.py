@@ -7,19 +7,19 @@ from typing import Final
 
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.connectors.causes import cause_of
-from ktui.adapters.connectors.model import FAILED, SINK, Connector, Task
+from ktui.adapters.connectors.causes import summarize_trace
+from ktui.adapters.connectors.model import FAILED, SINK, Connector, ConnectorTask
 from ktui.adapters.connectors.offsets import SourceOffset
-from ktui.adapters.groups.view import GroupsView
+from ktui.adapters.groups.view import GroupsSnapshot
 from ktui.tui.cells.lag_cells import NONE
 from ktui.tui.text.connector_words import NO_CAUSE
 from ktui.tui.text.formats import UNKNOWN, counted, number
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import Times
-from ktui.tui.views.connectors.lines import failures, state_cell, state_run, tasks_cell
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.connectors.lines import connector_failures, state_cell, state_run, tasks_cell
 from ktui.tui.views.connectors.rows import lag_cells
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 from ktui.widgets.text.fitting import wrap_line
 
 TASK_COLUMNS: Final = (
@@ -43,67 +43,76 @@ OFFSET_COLUMNS: Final = (
     ColumnSpec("partition", "SOURCE PARTITION", 40, grow=True, min_width=20),
     ColumnSpec("offset", "OFFSET", 30, grow=True, min_width=16),
 )
-ITSELF: Final = -1
+CONNECTOR_ROW_KEY: Final = -1
 """The key of the connector's own row in the task table."""
 _MAX_CAUSES: Final = 3
-Matches = Callable[[str], bool]
+TextPredicate = Callable[[str], bool]
 
 
 def title(name: str, connector: Connector | None) -> Line:
     """Return the screen title: the connector's name, type and class."""
     kind = "" if connector is None else f"  {safe(connector.kind)}  {safe(connector.class_name)}"
-    return (Run(safe(name), Tone.TITLE), Run(kind.rstrip(), Tone.MUTED))
+    return (TextRun(safe(name), Tone.TITLE), TextRun(kind.rstrip(), Tone.MUTED))
 
 
-def facts(connector: Connector, groups: GroupsView) -> Iterator[Line]:
+def summary_lines(connector: Connector, groups: GroupsSnapshot) -> Iterator[Line]:
     """Yield a connector's first few failure causes, then a line with its state, task count and lag."""
-    causes = failures(connector)
+    causes = connector_failures(connector)
     for instances, trace in causes[:_MAX_CAUSES]:
-        yield (Run(f"{instances} failed: ", Tone.BAD), Run(safe(cause_of(trace) or NO_CAUSE)))
+        yield (TextRun(f"{instances} failed: ", Tone.BAD), TextRun(safe(summarize_trace(trace) or NO_CAUSE)))
     if len(causes) > _MAX_CAUSES:
-        yield (Run(f"and {counted(len(causes) - _MAX_CAUSES, 'other cause')}", Tone.MUTED),)
-    state: Line = (state_cell(connector), Run("   "), tasks_cell(connector))
+        yield (TextRun(f"and {counted(len(causes) - _MAX_CAUSES, 'other cause')}", Tone.MUTED),)
+    state: Line = (state_cell(connector), TextRun("   "), tasks_cell(connector))
     if connector.group is not None:
         time_lag, lag = lag_cells(connector, groups)
-        time_lag_runs = (Run("   time lag ", Tone.MUTED), time_lag) if time_lag.text not in ("", NONE) else ()
-        group = Run(f"   group {safe(connector.group)}", Tone.MUTED)
-        state = (*state, *time_lag_runs, Run("   lag ", Tone.MUTED), lag, group)
+        time_lag_runs = (
+            (TextRun("   time lag ", Tone.MUTED), time_lag) if time_lag.text not in ("", NONE) else ()
+        )
+        group = TextRun(f"   group {safe(connector.group)}", Tone.MUTED)
+        state = (*state, *time_lag_runs, TextRun("   lag ", Tone.MUTED), lag, group)
     yield state
 
 
-def task_rows(connector: Connector, times: Times, now: float, matches: Matches) -> list[Row]:
+def task_rows(connector: Connector, times: TimeFormatter, now: float, matches: TextPredicate) -> list[Row]:
     """Return rows for the connector and its tasks, with failed ones first, filtered by state or worker."""
-    connector_entry = Task(ITSELF, connector.state, connector.worker, connector.trace, connector.since)
+    connector_entry = ConnectorTask(
+        CONNECTOR_ROW_KEY, connector.state, connector.worker, connector.trace, connector.since
+    )
     ordered = sorted((connector_entry, *connector.tasks), key=lambda task: (task.state != FAILED, task.id))
     return [_task_row(task, times, now) for task in ordered if matches(task.state) or matches(task.worker)]
 
 
-def _task_row(task: Task, times: Times, now: float) -> Row:
+def _task_row(task: ConnectorTask, times: TimeFormatter, now: float) -> Row:
     cells = (
-        Run("connector" if task.id == ITSELF else str(task.id)),
+        TextRun("connector" if task.id == CONNECTOR_ROW_KEY else str(task.id)),
         state_run(task.state),
-        Run(UNKNOWN if task.since is None else times.short(task.since, now), Tone.MUTED),
-        Run(safe(task.worker), Tone.MUTED),
-        Run(safe(cause_of(task.trace) or "")),
+        TextRun(UNKNOWN if task.since is None else times.short(task.since, now), Tone.MUTED),
+        TextRun(safe(task.worker), Tone.MUTED),
+        TextRun(safe(summarize_trace(task.trace) or "")),
     )
     return Row(task.id, cells)
 
 
-def trace_rows(connector: Connector, width: int, matches: Matches) -> list[Row]:
+def trace_rows(connector: Connector, width: int, matches: TextPredicate) -> list[Row]:
     """Return rows with the Java stack trace of each failure cause, filtered by line and wrapped to `width`."""
     lines: list[Line] = []
-    for instances, trace in failures(connector):
+    for instances, trace in connector_failures(connector):
         if trace is not None and trace == connector.lost_worker_message:
             continue
-        lines.append((Run(instances, Tone.TITLE),))
+        lines.append((TextRun(instances, Tone.TITLE),))
         trace_lines = (safe(line.strip()) for line in (trace or NO_CAUSE).splitlines())
         lines += (
-            piece for line in trace_lines if matches(line) for piece in wrap_line((Run(f"  {line}"),), width)
+            piece
+            for line in trace_lines
+            if matches(line)
+            for piece in wrap_line((TextRun(f"  {line}"),), width)
         )
     return [Row(index, (line,)) for index, line in enumerate(lines)]
 
 
-def topic_rows(connector: Connector, active: Iterable[str], topics: TopicMap, matches: Matches) -> list[Row]:
+def topic_rows(
+    connector: Connector, active: Iterable[str], topics: TopicMap, matches: TextPredicate
+) -> list[Row]:
     """Return a row for each matching topic that the connector's config names or the worker reports as active."""
     use = "reads" if connector.kind == SINK else "writes"
     configured = () if connector.pattern is not None else connector.topics
@@ -111,26 +120,28 @@ def topic_rows(connector: Connector, active: Iterable[str], topics: TopicMap, ma
     if connector.dead_letters is not None:
         uses[connector.dead_letters] = "dead letters"
     return [
-        Row(name, (Run(safe(name)), Run(usage, Tone.MUTED), _partition_count_cell(topics, name)))
+        Row(name, (TextRun(safe(name)), TextRun(usage, Tone.MUTED), _partition_count_cell(topics, name)))
         for name, usage in uses.items()
         if matches(name)
     ]
 
 
-def _partition_count_cell(topics: TopicMap, name: str) -> Run:
+def _partition_count_cell(topics: TopicMap, name: str) -> TextRun:
     """Return a cell with a topic's partition count, or `missing` if the topic does not exist."""
     topic = topics.get(name)
-    return Run("missing", Tone.WARN) if topic is None else Run(number(topic.partition_count), Tone.MUTED)
+    return (
+        TextRun("missing", Tone.WARN) if topic is None else TextRun(number(topic.partition_count), Tone.MUTED)
+    )
 
 
-def setting_rows(config: Mapping[str, str | Secret], matches: Matches) -> list[Row]:
+def setting_rows(config: Mapping[str, str | Secret], matches: TextPredicate) -> list[Row]:
     """Return a row for each matching config, sorted by name. Secrets are shown as `***`."""
     return [
         Row(
             name,
             (
-                Run(safe(name)),
-                Run(safe(str(value)), Tone.MUTED if isinstance(value, Secret) else Tone.NORMAL),
+                TextRun(safe(name)),
+                TextRun(safe(str(value)), Tone.MUTED if isinstance(value, Secret) else Tone.NORMAL),
             ),
         )
         for name, value in sorted(config.items())
@@ -138,10 +149,10 @@ def setting_rows(config: Mapping[str, str | Secret], matches: Matches) -> list[R
     ]
 
 
-def offset_rows(offsets: Sequence[SourceOffset], matches: Matches) -> list[Row]:
+def offset_rows(offsets: Sequence[SourceOffset], matches: TextPredicate) -> list[Row]:
     """Return a row for each source partition that matches, with its offset."""
     return [
-        Row(index, (Run(safe(offset.partition_text)), Run(safe(offset.offset_text))))
+        Row(index, (TextRun(safe(offset.partition_text)), TextRun(safe(offset.offset_text))))
         for index, offset in enumerate(offsets)
         if matches(offset.partition_text)
     ]

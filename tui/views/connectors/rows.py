@@ -7,15 +7,15 @@ from typing import Final
 
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.groups.model import GroupDetail
-from ktui.adapters.groups.view import GroupsView
-from ktui.tui.cells.lag_cells import NONE, behind_cell, lag_cell
+from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.tui.cells.lag_cells import NONE, lag_cell, time_lag_cell
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.connectors.lines import state_cell, tasks_cell, topics_text
-from ktui.tui.views.connectors.order import by_trouble
+from ktui.tui.views.connectors.order import connector_severity_key
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("name", "CONNECTOR", 24, grow=True, min_width=16, holds_names=True),
@@ -28,7 +28,7 @@ COLUMNS: Final = (
     ColumnSpec("topics", "TOPICS", 24, grow=True, min_width=10, rank=2),
     ColumnSpec("worker", "WORKER", 22, min_width=14, rank=3),
 )
-CONNECT: Final = ColumnSpec("connect", "CONNECT", 26, min_width=14)
+CONNECT_CLUSTER_COLUMN: Final = ColumnSpec("connect", "CONNECT", 26, min_width=14)
 """The extra column that is shown when there are several Kafka Connect clusters."""
 SORTS: Final = ("state", "behind", "lag", "name")
 GREATEST_FIRST: Final = frozenset({"behind", "lag"})
@@ -37,7 +37,9 @@ GREATEST_FIRST: Final = frozenset({"behind", "lag"})
 class ConnectorRows:
     """The row model of the connector list. Rows are built on demand and use each connector's key."""
 
-    def __init__(self, connectors: Sequence[Connector], groups: GroupsView, times: Times, now: float) -> None:
+    def __init__(
+        self, connectors: Sequence[Connector], groups: GroupsSnapshot, times: TimeFormatter, now: float
+    ) -> None:
         self.connectors = connectors
         self._groups = groups
         self._times = times
@@ -57,29 +59,29 @@ class ConnectorRows:
         return Row(
             connector.key,
             (
-                Run(safe(connector.name)),
+                TextRun(safe(connector.name)),
                 state_cell(connector),
-                Run(UNKNOWN if since is None else self._times.short(since, self._now), Tone.MUTED),
+                TextRun(UNKNOWN if since is None else self._times.short(since, self._now), Tone.MUTED),
                 tasks_cell(connector),
                 *lag_cells(connector, self._groups),
-                Run(safe(connector.kind), Tone.MUTED),
-                Run(topics_text(connector), Tone.MUTED),
-                Run(safe(connector.worker), Tone.MUTED),
-                Run(safe(connector.connect), Tone.MUTED),
+                TextRun(safe(connector.kind), Tone.MUTED),
+                TextRun(topics_text(connector), Tone.MUTED),
+                TextRun(safe(connector.worker), Tone.MUTED),
+                TextRun(safe(connector.connect), Tone.MUTED),
             ),
         )
 
 
-def lag_cells(connector: Connector, groups: GroupsView) -> tuple[Run, Run]:
+def lag_cells(connector: Connector, groups: GroupsSnapshot) -> tuple[TextRun, TextRun]:
     """Return a connector's time lag and offset lag cells, which show `-` if it has no consumer group."""
     detail = groups.details.get(connector.group or "")
     has_no_group = connector.group is None or (groups.is_listed and connector.group not in groups.by_name)
-    lag = Run(NONE, Tone.MUTED) if has_no_group else lag_cell(detail)
-    return lag if lag.text == NONE else behind_cell(detail), lag
+    lag = TextRun(NONE, Tone.MUTED) if has_no_group else lag_cell(detail)
+    return lag if lag.text == NONE else time_lag_cell(detail), lag
 
 
-def ordered(
-    connectors: Iterable[Connector], groups: GroupsView, column: str, *, is_reversed: bool
+def sort_connectors(
+    connectors: Iterable[Connector], groups: GroupsSnapshot, column: str, *, is_reversed: bool
 ) -> Sequence[Connector]:
     """Sort connectors by a column, with the most severe state or the highest lag first.
 
@@ -97,7 +99,7 @@ def ordered(
         return -1.0 if value is None else value
 
     keys: dict[str, Callable[[Connector], tuple[object, ...]]] = {
-        "state": lambda connector: by_trouble(connector, group_detail(connector)),
+        "state": lambda connector: connector_severity_key(connector, group_detail(connector)),
         "name": lambda connector: (connector.name,),
     }
     key = keys.get(column, lambda connector: (-lag_value(connector), connector.name))

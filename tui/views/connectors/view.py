@@ -7,42 +7,42 @@ from typing import ClassVar, Final
 
 from textual import on
 
-from ktui.adapters.cluster.model import Fault
-from ktui.adapters.connectors.model import Connector, ConnectorsView
-from ktui.adapters.groups.view import NOTHING, Wanted
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
+from ktui.adapters.groups.view import NO_INTEREST, GroupInterest
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.connectors import ConnectorHere
+from ktui.tui.kinds.connectors import SelectedConnector
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors import rows
 from ktui.tui.views.connectors.lines import detail_lines
 from ktui.tui.views.detailed_table import DetailedTableView, heading
-from ktui.tui.views.groups.rows import ASKED
+from ktui.tui.views.groups.rows import MAX_PREFETCHED_GROUPS
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Go
+from ktui.tui.views.messages import Navigate
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 from ktui.widgets.text.fitting import wrap_line
 
 _SCROLLBAR_WIDTH: Final = 1
-ON_CONNECTOR: Final = frozenset({
+CONNECTOR_COMMANDS: Final = frozenset({
     "pause-connector", "resume-connector", "stop-connector", "delete-connector", "delete",
     "edit-connector", "edit-config", "restart-connector",
 })  # fmt: skip
 
 
-def unknown_text(view: ConnectorsView) -> str:
+def connectors_unavailable_message(view: ConnectorsSnapshot) -> str:
     """Explain why the connector list is unavailable. The hint about configuration fits into 80 cells."""
     if not view.is_configured:
         return "Pass --kafka-connect http://HOST:8083, or set kafka_connect in the profile."
     return safe(view.reason or "Loading connectors…")
 
 
-def keys_on(connector: Connector | None, keys: Mapping[str, str]) -> Mapping[str, str]:
+def connector_priority_keys(connector: Connector | None, keys: Mapping[str, str]) -> Mapping[str, str]:
     """Return `keys`, omitting the restart hint unless the connector has something to restart.
 
     The restart key still works without the hint, and reports that nothing has failed.
@@ -84,7 +84,7 @@ class ConnectorListView(DetailedTableView):
         super().__init__(state)
         self._topic: str | None = None
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Show all connectors, or only those that use the topic named by the location."""
         self._topic = None if place.subject is None else str(place.subject)
         super().show_location(place)
@@ -98,7 +98,7 @@ class ConnectorListView(DetailedTableView):
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         """Return the columns, including the Connect cluster if there is more than one."""
         clusters = {connector.connect for connector in self.state.connectors.connectors or ()}
-        return (*rows.COLUMNS, rows.CONNECT) if len(clusters) > 1 else rows.COLUMNS
+        return (*rows.COLUMNS, rows.CONNECT_CLUSTER_COLUMN) if len(clusters) > 1 else rows.COLUMNS
 
     def show_model(self, model: RowModel) -> None:
         self.table.set_columns(self.columns(self.spark_width))
@@ -109,10 +109,10 @@ class ConnectorListView(DetailedTableView):
         yield from ()
         state, (column, is_reversed) = self.state, self.sort
         matching = filter(self._matches_filters, state.connectors.connectors or ())
-        shown = rows.ordered(matching, state.groups, column, is_reversed=is_reversed)
+        shown = rows.sort_connectors(matching, state.groups, column, is_reversed=is_reversed)
         return rows.ConnectorRows(shown, state.groups, state.times, state.now())
 
-    def wanted_groups(self) -> Wanted:
+    def wanted_groups(self) -> GroupInterest:
         """Return the consumer groups to poll, which are those of the visible sinks.
 
         In a short list, all groups that are not loaded yet are included, because the sort order depends on
@@ -120,15 +120,15 @@ class ConnectorListView(DetailedTableView):
         """
         model = self.table.model
         if not isinstance(model, rows.ConnectorRows):
-            return NOTHING
+            return NO_INTEREST
         groups = {model.connectors[row].group for row in self.table.visible_rows}
-        if model.count <= ASKED:
+        if model.count <= MAX_PREFETCHED_GROUPS:
             groups |= {
                 connector.group
                 for connector in model.connectors
                 if connector.group not in self.state.groups.details
             }
-        return Wanted(has_list=True, groups=frozenset(group for group in groups if group is not None))
+        return GroupInterest(has_list=True, groups=frozenset(group for group in groups if group is not None))
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the detail lines for the selected connector."""
@@ -137,7 +137,7 @@ class ConnectorListView(DetailedTableView):
         if connector is None:
             return ()
         state, now = self.state, self.state.now()
-        title = heading((Run(safe(connector.name), Tone.TITLE),), width)
+        title = heading((TextRun(safe(connector.name), Tone.TITLE),), width)
         lines = detail_lines(connector, lambda at: state.times.short(at, now))
         wrapped = (piece for line in lines for piece in wrap_line(line, width))
         return (title, *wrapped)
@@ -157,16 +157,18 @@ class ConnectorListView(DetailedTableView):
             | create
             | ({"schema-here"} if self.state.settings.schema_registry else set())
         )
-        return offered if connector is None else offered | ON_CONNECTOR | {"open"}
+        return offered if connector is None else offered | CONNECTOR_COMMANDS | {"open"}
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the priority keys, which include restart only if the selected connector has a failure."""
-        return keys_on(self._selected_connector(), self.KEYS)
+        return connector_priority_keys(self._selected_connector(), self.KEYS)
 
-    def location_for_command(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Location | None:
         """Return the list of all schemas for `schema-here`, and the default for other commands."""
         return (
-            Place(ScreenName.SCHEMAS) if command == "schema-here" else super().location_for_command(command)
+            Location(ScreenName.SCHEMAS)
+            if command == "schema-here"
+            else super().location_for_command(command)
         )
 
     def current_selection(self) -> Selection:
@@ -175,7 +177,7 @@ class ConnectorListView(DetailedTableView):
         return (
             Selection()
             if connector is None
-            else Selection(thing=ConnectorHere(connector.name, connector.connect))
+            else Selection(thing=SelectedConnector(connector.name, connector.connect))
         )
 
     def current_topic(self) -> str | None:
@@ -185,24 +187,27 @@ class ConnectorListView(DetailedTableView):
 
     def title(self) -> Line:
         suffix = "" if self._topic is None else f" using {safe(self._topic)}"
-        name = Run(f"Connectors{suffix}", Tone.TITLE)
+        name = TextRun(f"Connectors{suffix}", Tone.TITLE)
         connectors = self.state.connectors.connectors
         if connectors is None:
             return (name,)
         shown = f"  {number(self.table.model.count)} of {number(len(connectors))}"
-        return (name, Run(shown, Tone.MUTED))
+        return (name, TextRun(shown, Tone.MUTED))
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus any failure to refresh the connector list."""
         snapshot = self.state.connectors
         if snapshot.reason is None or snapshot.connectors is None:
             return super().faults()
-        return (*super().faults(), Fault("connectors", "Kafka Connect", snapshot.reason, snapshot.since))
+        return (
+            *super().faults(),
+            ReadFailure("connectors", "Kafka Connect", snapshot.reason, snapshot.since),
+        )
 
     def empty_text(self, model: RowModel) -> str:
         snapshot = self.state.connectors
         if snapshot.connectors is None:
-            return unknown_text(snapshot)
+            return connectors_unavailable_message(snapshot)
         if not self.name_filter.is_empty:
             return super().empty_text(model)
         return "There are no connectors."
@@ -211,4 +216,4 @@ class ConnectorListView(DetailedTableView):
     def _open(self, event: BigTable.Selected) -> None:
         """Navigate to the selected connector."""
         event.stop()
-        self.post_message(Go(Place(ScreenName.CONNECTOR, str(event.key))))
+        self.post_message(Navigate(Location(ScreenName.CONNECTOR, str(event.key))))

@@ -10,21 +10,27 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.dead_letters.differences import differing_parts
-from ktui.adapters.dead_letters.letter import Letter, LetterId, known_time, letter_of, own_headers
-from ktui.adapters.dead_letters.originals import Originals
-from ktui.adapters.dead_letters.topic_log import Brokers, TopicLog
+from ktui.adapters.dead_letters.letter import (
+    DeadLetter,
+    LetterId,
+    application_headers,
+    parse_dead_letter,
+    valid_timestamp,
+)
+from ktui.adapters.dead_letters.originals import OriginalFetcher
+from ktui.adapters.dead_letters.topic_log import TopicAccess, TopicLog
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.decoding.json_text import is_json, laid_out
+from ktui.adapters.records.decoding.json_text import indent_json, is_json
 from ktui.adapters.records.record import Headers, Record
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import Times
-from ktui.tui.views.dead_letters.rows import place_text
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.dead_letters.rows import format_origin
 from ktui.tui.views.detailed_table import heading
-from ktui.tui.views.tail.json_colours import coloured
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.tui.views.tail.json_colours import highlight_json
+from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cut, cut_line, fit_line, wrap_line
 
 _MAX_TEXT_LENGTH: Final = 4_000
@@ -37,14 +43,14 @@ _MIN_TRACE_HEIGHT: Final = 5
 _CAUSED_BY: Final = "Caused by:"
 
 
-class Pair(NamedTuple):
+class DeadLetterPair(NamedTuple):
     """A dead letter with its original record, or with the reason why the original is unavailable."""
 
-    letter: Letter
+    letter: DeadLetter
     original: Record | str
 
 
-async def read_pair(brokers: Brokers, topic: str, letter_id: LetterId) -> Pair | None:
+async def read_pair(brokers: TopicAccess, topic: str, letter_id: LetterId) -> DeadLetterPair | None:
     """Fetch a dead letter and its original record, or return None if the dead letter no longer exists.
 
     Raises AdapterError if the dead-letter topic cannot be read.
@@ -53,16 +59,16 @@ async def read_pair(brokers: Brokers, topic: str, letter_id: LetterId) -> Pair |
     block = await (await TopicLog.open(brokers, topic)).read_block(partition, range(offset, offset + 1))
     if not block.records:
         return None
-    letter = letter_of(block.records[0])
+    letter = parse_dead_letter(block.records[0])
     try:
-        return Pair(letter, await Originals(brokers).fetch(letter))
+        return DeadLetterPair(letter, await OriginalFetcher(brokers).fetch(letter))
     except AdapterError as error:
-        return Pair(letter, f"the original record could not be read ({error})")
+        return DeadLetterPair(letter, f"the original record could not be read ({error})")
 
 
 @method_aliases(of="decode")
 @frozen
-class LetterTexts:
+class DeadLetterDecoder:
     """A decoder for the keys and values of dead letters.
 
     A dead letter holds a record from another topic, so it is decoded with the source topic's schemas and masked
@@ -81,7 +87,9 @@ class LetterTexts:
         return self.masks.apply(decoded, self.topic, part).text[:_MAX_TEXT_LENGTH]
 
 
-def pair_lines(pair: Pair, texts: LetterTexts, times: Times, width: int, height: int) -> Sequence[Line]:
+def pair_lines(
+    pair: DeadLetterPair, texts: DeadLetterDecoder, times: TimeFormatter, width: int, height: int
+) -> Sequence[Line]:
     """Lay out the failure, the dead letter next to its original, and the stack trace within the given size.
 
     The record values get the height that the failure and the headings leave, and the trace gets any remainder.
@@ -90,8 +98,8 @@ def pair_lines(pair: Pair, texts: LetterTexts, times: Times, width: int, height:
     failure = list(_failure_lines(letter, width, is_tall=height >= _MIN_FULL_LAYOUT_HEIGHT))
     half = (width - _GAP) // 2
     record_height, origin = height - len(failure) - 1, letter.cause.topic
-    left = [heading((Run("Dead letter", Tone.TITLE), _muted(f"  {letter.id[0]}:{letter.id[1]}")), half)]
-    right = [heading((Run("Original", Tone.TITLE), _muted(f"  {place_text(letter.origin)}")), half)]
+    left = [heading((TextRun("Dead letter", Tone.TITLE), _muted(f"  {letter.id[0]}:{letter.id[1]}")), half)]
+    right = [heading((TextRun("Original", Tone.TITLE), _muted(f"  {format_origin(letter.origin)}")), half)]
     if letter.is_partial:
         left += wrap_line(
             (_muted("The key or value is missing, so the original record is sent instead."),), half
@@ -99,28 +107,28 @@ def pair_lines(pair: Pair, texts: LetterTexts, times: Times, width: int, height:
     else:
         left += _record_lines(letter.record, origin, texts, times, half, record_height)
     if isinstance(original, str):
-        right += wrap_line((Run(f"{safe(original[:1].upper() + original[1:])}.", Tone.WARN),), half)
+        right += wrap_line((TextRun(f"{safe(original[:1].upper() + original[1:])}.", Tone.WARN),), half)
     else:
         if not letter.is_partial and (parts := differing_parts(letter, original)):
-            right.append((Run(f"▲ Differences: {', '.join(parts)}", Tone.WARN),))
+            right.append((TextRun(f"▲ Differences: {', '.join(parts)}", Tone.WARN),))
         right += _record_lines(original, origin, texts, times, half, record_height + 1 - len(right))
     pairs = zip_longest(left, right, fillvalue=())
     lines = [
         *failure,
         *(
-            (*fit_line(left_line, half), Run(" " * _GAP), *cut_line(right_line, half))
+            (*fit_line(left_line, half), TextRun(" " * _GAP), *cut_line(right_line, half))
             for left_line, right_line in pairs
         ),
     ]
     return (*lines, *_stack_trace_lines(letter, width, height - len(lines)))
 
 
-def _stack_trace_lines(letter: Letter, width: int, height: int) -> Sequence[Line]:
+def _stack_trace_lines(letter: DeadLetter, width: int, height: int) -> Sequence[Line]:
     """Return the start of a dead letter's stack trace, or no lines if it has none or `height` is too small."""
     trace = (letter.trace or "").splitlines()
     if not trace or height < _MIN_TRACE_HEIGHT:
         return ()
-    title = heading((Run("Stack trace", Tone.TITLE), _muted(f"  {counted(len(trace), 'line')}")), width)
+    title = heading((TextRun("Stack trace", Tone.TITLE), _muted(f"  {counted(len(trace), 'line')}")), width)
     return (
         (),
         title,
@@ -128,7 +136,7 @@ def _stack_trace_lines(letter: Letter, width: int, height: int) -> Sequence[Line
     )
 
 
-def _failure_lines(letter: Letter, width: int, *, is_tall: bool) -> Iterator[Line]:
+def _failure_lines(letter: DeadLetter, width: int, *, is_tall: bool) -> Iterator[Line]:
     """Yield a dead letter's exception and root cause, plus its writer and consumer group if `is_tall` is set."""
     if letter.convention is None:
         yield (_muted("No header identifies the cause or the source topic."),)
@@ -136,15 +144,15 @@ def _failure_lines(letter: Letter, width: int, *, is_tall: bool) -> Iterator[Lin
     exception = letter.cause.exception or ""
     name = exception if is_tall else exception.rpartition(".")[2]
     message = " ".join((letter.message or "")[:_MAX_TEXT_LENGTH].split())
-    summary = (Run(safe(name), Tone.BAD), Run(f"{': ' if name and message else ''}{safe(message)}"))
+    summary = (TextRun(safe(name), Tone.BAD), TextRun(f"{': ' if name and message else ''}{safe(message)}"))
     yield from wrap_line(summary, width)[: 3 if is_tall else 2]
     trace = (letter.trace or "").splitlines()
     root_cause = next((line for line in reversed(trace) if line.startswith(_CAUSED_BY)), None)
     if root_cause is not None:
-        yield (Run(cut(safe(root_cause[:_MAX_TEXT_LENGTH]), width)),)
+        yield (TextRun(cut(safe(root_cause[:_MAX_TEXT_LENGTH]), width)),)
     if len(topics := letter.source_topics) > 1:
         names = safe(", ".join(topics)[:_MAX_TEXT_LENGTH])
-        yield (Run(cut(f"▲ The headers name several source topics: {names}", width), Tone.WARN),)
+        yield (TextRun(cut(f"▲ The headers name several source topics: {names}", width), Tone.WARN),)
     if is_tall:
         failed = "" if letter.group is None else f" Failed in consumer group {safe(letter.group)}."
         yield (_muted(cut(f"Written by {letter.writer}.{failed}", width)),)
@@ -152,25 +160,32 @@ def _failure_lines(letter: Letter, width: int, *, is_tall: bool) -> Iterator[Lin
 
 
 def _record_lines(
-    record: Record, origin: str | None, decoder: LetterTexts, times: Times, width: int, height: int
+    record: Record,
+    origin: str | None,
+    decoder: DeadLetterDecoder,
+    times: TimeFormatter,
+    width: int,
+    height: int,
 ) -> list[Line]:
     """Format a record's key, timestamp, headers and value within the given size. JSON is indented if it fits."""
     key = decoder.decode(record.key, origin, RecordPart.KEY, record.headers)
-    timestamp = "unknown" if known_time(record.timestamp) is None else times.full(record.timestamp / 1000)
-    metadata: list[Line] = [(_muted("key  "), Run(safe(key))), (_muted("time "), Run(timestamp))]
-    for name, content in own_headers(record.headers)[:_MAX_HEADERS]:
+    timestamp = (
+        "unknown" if valid_timestamp(record.timestamp) is None else times.full(record.timestamp / 1000)
+    )
+    metadata: list[Line] = [(_muted("key  "), TextRun(safe(key))), (_muted("time "), TextRun(timestamp))]
+    for name, content in application_headers(record.headers)[:_MAX_HEADERS]:
         shown = "null" if content is None else content[:width].decode("utf-8", "backslashreplace")
-        metadata.append((_muted(f"{safe(name)} "), Run(safe(shown))))
+        metadata.append((_muted(f"{safe(name)} "), TextRun(safe(shown))))
     text = decoder.decode(record.value, origin, RecordPart.VALUE, record.headers)
     if not is_json(text):
-        value = list(wrap_line((Run(safe(" ".join(text.split()))),), width))
-    elif len(parts := laid_out(text)) + len(metadata) <= height:
-        value = [piece for part in parts for piece in wrap_line(coloured(part), width)]
+        value = list(wrap_line((TextRun(safe(" ".join(text.split()))),), width))
+    elif len(parts := indent_json(text)) + len(metadata) <= height:
+        value = [piece for part in parts for piece in wrap_line(highlight_json(part), width)]
     else:
-        value = list(wrap_line(coloured(" ".join(part.strip() for part in parts)), width))
+        value = list(wrap_line(highlight_json(" ".join(part.strip() for part in parts)), width))
     return [*metadata[: max(1, height - len(value), height // 3)], *value][: max(0, height)]
 
 
-def _muted(text: str) -> Run:
+def _muted(text: str) -> TextRun:
     """Return text in the muted tone."""
-    return Run(text, Tone.MUTED)
+    return TextRun(text, Tone.MUTED)

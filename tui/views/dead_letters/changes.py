@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from ktui.adapters.changes.dead_letters.choice import SendBack
-from ktui.adapters.changes.registry import BY_NAME
-from ktui.adapters.typed.fields import Now
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.typed.fields import FieldTimeContext
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog
-from ktui.tui.dialogs.change_form import ChangeForm, values_typed
+from ktui.tui.dialogs.change_form import ChangeForm, parse_form
 from ktui.tui.dialogs.host import DialogHost
-from ktui.tui.kinds.dead_letters import LettersHere
+from ktui.tui.kinds.dead_letters import SelectedDeadLetters
 from ktui.tui.text.sanitise import safe
 
 
@@ -44,11 +44,14 @@ async def send_back(app: DialogHost, chosen: Selection) -> None:
 
     If the plan is rejected, the form reopens with the values that the user entered.
     """
-    selected = chosen.resource_as(LettersHere)
+    selected = chosen.resource_as(SelectedDeadLetters)
     if selected is None:
         app.refuse(f"No dead letter is selected. Press {app.state.key('dlq')} to list dead letters.")
         return
-    operation, now = BY_NAME["send-back"], Now(app.state.clock_ms, app.state.times.shown_zone)
+    operation, now = (
+        OPERATIONS_BY_NAME["send-back"],
+        FieldTimeContext(app.state.clock_ms, app.state.times.shown_zone),
+    )
     fixed_values = (
         dict(selected.values) if selected.only is None else {**selected.values, "first": None, "rate": 1}
     )
@@ -66,7 +69,7 @@ async def send_back(app: DialogHost, chosen: Selection) -> None:
         dialog = SendBackDialog(
             app.state,
             operation.build_change(
-                {**fixed_values, **values_typed(operation, form_values, now, known=fixed_values)}
+                {**fixed_values, **parse_form(operation, form_values, now, known=fixed_values)}
             ),
         )
         await app.push_screen_wait(dialog)

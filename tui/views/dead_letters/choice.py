@@ -8,16 +8,16 @@ from typing import ClassVar
 from textual import on
 
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.dead_letters.names import is_worth_a_look
-from ktui.tui.actions.page_stack import Place
+from ktui.adapters.dead_letters.names import may_be_dead_letter_topic
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.kinds.dead_letters import SCREEN
 from ktui.tui.text.formats import counted
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Go
+from ktui.tui.views.messages import Navigate
 from ktui.tui.views.topics.view import TopicsView
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 class DeadLetterTopics(TopicsView):
@@ -35,10 +35,10 @@ class DeadLetterTopics(TopicsView):
         matches = self.name_filter.matches
         connector_topics = {connector.dead_letters for connector in self.state.connectors.connectors or ()}
         return lambda topic: (
-            (is_worth_a_look(topic.name) or topic.name in connector_topics) and matches(topic.name)
+            (may_be_dead_letter_topic(topic.name) or topic.name in connector_topics) and matches(topic.name)
         )
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Show the list, and select its topics again in case the connectors have changed."""
         self._selector_key = None  # More connectors may have been loaded since the last visit.
         super().show_location(place)
@@ -47,7 +47,7 @@ class DeadLetterTopics(TopicsView):
         if not self.state.snapshot.is_loaded:
             return super().title()
         topics = counted(self.table.model.count, "possible dead-letter topic")
-        return Run("Dead letters", Tone.TITLE), Run(f"  {topics}", Tone.MUTED)
+        return TextRun("Dead letters", Tone.TITLE), TextRun(f"  {topics}", Tone.MUTED)
 
     def empty_text(self, model: RowModel) -> str:
         if self.state.snapshot.knows_topics and self.name_filter.is_empty:
@@ -63,4 +63,4 @@ class DeadLetterTopics(TopicsView):
         """Navigate to the dead letters of the selected topic."""
         event.stop()
         event.prevent_default()
-        self.post_message(Go(Place(SCREEN, str(event.key))))
+        self.post_message(Navigate(Location(SCREEN, str(event.key))))

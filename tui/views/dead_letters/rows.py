@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping, Set
 from typing import Final
 
-from ktui.adapters.dead_letters.causes import CauseCount, Causes, Listed
-from ktui.adapters.dead_letters.letter import MOST_RETURNS, LetterId, Origin, known_time
-from ktui.tui.text.dead_letters import NOT_TOLD, cause_parts
+from ktui.adapters.dead_letters.causes import CauseCount, CauseReport, DeadLetterSummary
+from ktui.adapters.dead_letters.letter import MAX_SEND_BACKS, LetterId, SourceLocation, valid_timestamp
+from ktui.tui.text.dead_letters import NO_CAUSE_IN_HEADERS, cause_parts
 from ktui.tui.text.formats import UNKNOWN, counted, number
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone
 
 LETTER_COLUMNS: Final = (
     ColumnSpec("time", "TIME", 12),
@@ -24,7 +24,7 @@ LETTER_COLUMNS: Final = (
 )
 
 
-def cause_columns(causes: Causes | None) -> tuple[ColumnSpec, ...]:
+def cause_columns(causes: CauseReport | None) -> tuple[ColumnSpec, ...]:
     """Return the columns of the cause table, sizing counts and topic names to fit and leaving the rest to CAUSE."""
     counts = () if causes is None else causes.causes
     digits = max((len(number(entry.count)) for entry in counts), default=0)
@@ -40,19 +40,19 @@ def cause_columns(causes: Causes | None) -> tuple[ColumnSpec, ...]:
     )
 
 
-def cause_row(each: CauseCount, times: Times, now: float) -> Row:
+def cause_row(each: CauseCount, times: TimeFormatter, now: float) -> Row:
     """Return the row for a failure cause and its dead-letter counts, keyed by the cause's ID."""
     pending = each.count - each.sent_back
     cells: tuple[Cell, ...] = (
-        Run(number(each.count)),
-        Run(number(pending), Tone.WARN if pending else Tone.MUTED),
-        Run(safe(each.cause.topic or UNKNOWN)),
+        TextRun(number(each.count)),
+        TextRun(number(pending), Tone.WARN if pending else Tone.MUTED),
+        TextRun(safe(each.cause.topic or UNKNOWN)),
         _cause_cell(each),
         *(
-            Run(UNKNOWN if at is None else times.short(at / 1000, now))
+            TextRun(UNKNOWN if at is None else times.short(at / 1000, now))
             for at in (each.first_ms, each.last_ms)
         ),
-        Run(each.cause.id, Tone.MUTED),
+        TextRun(each.cause.id, Tone.MUTED),
     )
     return Row(each.cause.id, cells)
 
@@ -61,43 +61,45 @@ def _cause_cell(entry: CauseCount) -> Line:
     """Return the cell with a cause's exception name and message, or a placeholder if it has neither."""
     name, message = cause_parts(entry.cause)
     if not name:
-        return (Run(message),) if message else (Run(NOT_TOLD, Tone.MUTED),)
-    return Run(name), Run(f"  {message}", Tone.MUTED)
+        return (TextRun(message),) if message else (TextRun(NO_CAUSE_IN_HEADERS, Tone.MUTED),)
+    return TextRun(name), TextRun(f"  {message}", Tone.MUTED)
 
 
 def letter_row(
-    letter: Listed,
+    letter: DeadLetterSummary,
     key: str,
     sent: Set[LetterId],
-    times: Times,
+    times: TimeFormatter,
     now: float,
     sent_to: Mapping[str | None, Set[LetterId]] | None = None,
 ) -> Row:
     """Return the row for a dead letter, keyed by its ID. `key` is the decoded record key."""
     partition, offset, at = letter.id
     cells = (
-        Run(UNKNOWN if known_time(at) is None else times.exact(at / 1000, now)),
-        Run(str(partition)),
-        Run(number(offset)),
-        Run(safe(key)),
-        Run(place_text(letter.origin)),
+        TextRun(UNKNOWN if valid_timestamp(at) is None else times.exact(at / 1000, now)),
+        TextRun(str(partition)),
+        TextRun(number(offset)),
+        TextRun(safe(key)),
+        TextRun(format_origin(letter.origin)),
         _state_cell(letter, sent, sent_to or {}),
     )
     return Row(letter.id, cells)
 
 
-def _state_cell(letter: Listed, sent: Set[LetterId], sent_to: Mapping[str | None, Set[LetterId]]) -> Run:
+def _state_cell(
+    letter: DeadLetterSummary, sent: Set[LetterId], sent_to: Mapping[str | None, Set[LetterId]]
+) -> TextRun:
     """Return a cell that shows whether a dead letter is pending, has been sent back or has failed again."""
     if letter.id in sent:
         topics = [topic for topic, letters in sent_to.items() if topic and letter.id in letters]
         went_to_source = not topics or (letter.origin is not None and letter.origin.topic in topics)
-        return Run("sent back" if went_to_source else f"sent to {safe(topics[-1])}", Tone.GOOD)
-    if letter.returns >= MOST_RETURNS:
-        return Run("failed 3 times", Tone.BAD)
-    return Run("failed again", Tone.WARN) if letter.returns else Run("pending")
+        return TextRun("sent back" if went_to_source else f"sent to {safe(topics[-1])}", Tone.GOOD)
+    if letter.returns >= MAX_SEND_BACKS:
+        return TextRun("failed 3 times", Tone.BAD)
+    return TextRun("failed again", Tone.WARN) if letter.returns else TextRun("pending")
 
 
-def place_text(origin: Origin | None) -> str:
+def format_origin(origin: SourceLocation | None) -> str:
     """Format the position of an original record, such as `orders-3 at 12,345`."""
     if origin is None:
         return UNKNOWN
@@ -105,7 +107,7 @@ def place_text(origin: Origin | None) -> str:
     return safe(origin.topic) + partition + ("" if origin.offset is None else f" at {origin.offset:,}")
 
 
-def summary(causes: Causes) -> str:
+def summary(causes: CauseReport) -> str:
     """Summarise a dead-letter topic, such as `812 dead letters, 3 causes, 12 sent back`."""
     sent = sum(entry.sent_back for entry in causes.causes)
     text = f"{counted(causes.records, 'dead letter')}, {counted(len(causes.causes), 'cause')}"

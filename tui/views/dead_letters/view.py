@@ -7,38 +7,44 @@ from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual import on
 
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import Masks
-from ktui.adapters.dead_letters.causes import CauseCount, CauseCounter, Causes, Listed, writer_of
+from ktui.adapters.dead_letters.causes import (
+    CauseCount,
+    CauseCounter,
+    CauseReport,
+    DeadLetterSummary,
+    detect_dead_letter_writer,
+)
 from ktui.adapters.dead_letters.letter import LetterId
-from ktui.adapters.dead_letters.names import is_named_so
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.adapters.dead_letters.names import has_dead_letter_name
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.dead_letters import SCREEN, LettersHere
+from ktui.tui.kinds.dead_letters import SCREEN, SelectedDeadLetters
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.dead_letters import cause_text
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.dead_letters import rows
-from ktui.tui.views.dead_letters.beside import LetterTexts, Pair, pair_lines, read_pair
+from ktui.tui.views.dead_letters.beside import DeadLetterDecoder, DeadLetterPair, pair_lines, read_pair
 from ktui.tui.views.detailed_table import DetailedTableView
-from ktui.tui.views.fresh_reader import FreshReader
+from ktui.tui.views.fresh_reader import PeriodicReader
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Go
-from ktui.tui.views.tail.reading import decoder_of
-from ktui.tui.views.topic.dead_letter_note import connector_of
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.tail.reading import create_decoder
+from ktui.tui.views.topic.dead_letter_note import find_dead_letter_connector
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import EMPTY_MODEL, Row, RowModel, TupleModel
-from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 3.0
-PAIR_S: Final = 60.0
+PAIR_PERIOD_S: Final = 60.0
 _SCAN_STEP_S: Final = 0.5
 _DURATION_FACTOR: Final = 10.0
 
@@ -76,19 +82,19 @@ class DeadLettersView(DetailedTableView):
         self._previous_cause_id: str | None = None
         self._is_confirmed = False
         """Whether the topic is known to contain dead letters. An ordinary topic is not scanned in full."""
-        self._cause_reader: FreshReader[tuple[str, Causes | None]] = FreshReader(
+        self._cause_reader: PeriodicReader[tuple[str, CauseReport | None]] = PeriodicReader(
             state, self, self._handle_result, self._count_causes, period_s=PERIOD_S, rests=_DURATION_FACTOR
         )
         self._requested_letter: tuple[str, LetterId] | None = None
-        self._pair_reader: FreshReader[tuple[object, Pair | None]] = FreshReader(
-            state, self, self._handle_result, self._read_pair, period_s=PAIR_S
+        self._pair_reader: PeriodicReader[tuple[object, DeadLetterPair | None]] = PeriodicReader(
+            state, self, self._handle_result, self._read_pair, period_s=PAIR_PERIOD_S
         )
-        self._decoder = decoder_of(
+        self._decoder = create_decoder(
             state.settings, lambda: None
         )  # A schema that arrives later is used on the next tick.
         self._masks = Masks(state.settings.mask_rules)
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Show the causes for the location's topic, or the dead letters of the cause named by its `aspect`."""
         topic = str(place.subject)
         is_new = topic != self._topic
@@ -109,12 +115,12 @@ class DeadLettersView(DetailedTableView):
         return self._counter.topic
 
     @property
-    def _loaded_causes(self) -> Causes | None:
+    def _loaded_causes(self) -> CauseReport | None:
         """Return the causes counted so far, or None if none have been loaded for the current topic."""
         topic, causes = self._cause_reader.value or ("", None)
         return causes if topic == self._topic else None
 
-    async def _count_causes(self, cluster: Cluster) -> tuple[str, Causes | None]:
+    async def _count_causes(self, cluster: LiveCluster) -> tuple[str, CauseReport | None]:
         """Continue counting dead letters by cause, and return the topic with the counts.
 
         The counts are None if the topic is not a dead-letter topic.
@@ -122,16 +128,18 @@ class DeadLettersView(DetailedTableView):
         counter, executor = self._counter, cluster.operator
         topic = counter.topic
         is_dead_letter_topic = (
-            self._is_confirmed or is_named_so(topic) or connector_of(self.state.connectors, topic)
+            self._is_confirmed
+            or has_dead_letter_name(topic)
+            or find_dead_letter_connector(self.state.connectors, topic)
         )
-        if not is_dead_letter_topic and await writer_of(executor.admin, topic) is None:
+        if not is_dead_letter_topic and await detect_dead_letter_writer(executor.admin, topic) is None:
             return topic, None
         cluster_id = (await executor.admin.identity()).cluster_id
         return topic, await counter.step(
             executor.admin, executor.state_folder, cluster_id, within_s=_SCAN_STEP_S
         )
 
-    async def _read_pair(self, cluster: Cluster) -> tuple[object, Pair | None]:
+    async def _read_pair(self, cluster: LiveCluster) -> tuple[object, DeadLetterPair | None]:
         """Fetch the requested dead letter and its original record, and return them with the key of the request."""
         requested = self._requested_letter
         return requested, requested and await read_pair(cluster.operator.admin, *requested)
@@ -159,7 +167,7 @@ class DeadLettersView(DetailedTableView):
         causes = () if self._loaded_causes is None else self._loaded_causes.causes
         return next((entry for entry in causes if entry.cause.id == cause_id), None)
 
-    def _selected_letter(self) -> Listed | None:
+    def _selected_letter(self) -> DeadLetterSummary | None:
         """Return the dead letter under the cursor or, in the list of causes, the selected cause's newest one."""
         cause, key = self._selected_cause(), self.table.cursor_key
         letters = () if cause is None else cause.newest
@@ -200,9 +208,9 @@ class DeadLettersView(DetailedTableView):
         if self._previous_cause_id is not None and self.table.move_to_key(self._previous_cause_id):
             self._previous_cause_id = None
 
-    def _create_decoder(self) -> LetterTexts:
+    def _create_decoder(self) -> DeadLetterDecoder:
         """Return a decoder for the keys and values in the current dead-letter topic."""
-        return LetterTexts(self._decoder, self._masks, self._topic)
+        return DeadLetterDecoder(self._decoder, self._masks, self._topic)
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the comparison of the selected dead letter with its original, fetching both if necessary."""
@@ -219,24 +227,24 @@ class DeadLettersView(DetailedTableView):
             error = self._pair_reader.error
             return (
                 (
-                    Run("Reading the record…", Tone.MUTED)
+                    TextRun("Reading the record…", Tone.MUTED)
                     if error is None
-                    else Run(safe(str(error)), Tone.WARN),
+                    else TextRun(safe(str(error)), Tone.WARN),
                 ),
             )
         if pair is None:
-            return ((Run("This dead letter is no longer in the topic.", Tone.WARN),),)
+            return ((TextRun("This dead letter is no longer in the topic.", Tone.WARN),),)
         return pair_lines(pair, self._create_decoder(), self.state.times, self.size.width, self.detail_height)
 
     def title(self) -> Line:
         causes, cause = self._loaded_causes, self._selected_cause()
-        name = Run(safe(self._topic), Tone.TITLE)
+        name = TextRun(safe(self._topic), Tone.TITLE)
         if causes is None:
-            return name, Run("  dead letters", Tone.MUTED)
+            return name, TextRun("  dead letters", Tone.MUTED)
         if self._cause_id is None or cause is None:
-            return name, Run(f"  {rows.summary(causes)}", Tone.MUTED)
+            return name, TextRun(f"  {rows.summary(causes)}", Tone.MUTED)
         prefix = f"the newest {len(cause.newest):,} of " if len(cause.newest) < cause.count else ""
-        return name, Run(
+        return name, TextRun(
             f"  {prefix}{counted(cause.count, 'dead letter')} with cause {self._cause_id}", Tone.MUTED
         )
 
@@ -251,11 +259,11 @@ class DeadLettersView(DetailedTableView):
             return self.name_filter.no_match_message
         return "No dead letters." if self._loaded_causes.is_complete else "No dead letters were read."
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus failures to read the dead-letter topic."""
         where = f"topic {self._topic}"
         reasons = () if self._loaded_causes is None else self._loaded_causes.faults
-        scan_failures = (Fault("dead letters", where, reason, self.state.now()) for reason in reasons)
+        scan_failures = (ReadFailure("dead letters", where, reason, self.state.now()) for reason in reasons)
         return (*super().faults(), *scan_failures, *self._cause_reader.faults("dead letters", where))
 
     # Commands
@@ -265,12 +273,12 @@ class DeadLettersView(DetailedTableView):
         offered = super().offered_commands() - {"history"}
         return offered if self._selected_letter() is None else offered | {"open", "send-back"}
 
-    def location_for_command(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Location | None:
         """Return the location of the selected dead letter's record for `tail-here`, or None in any other case."""
         letter = None if self._cause_id is None else self._selected_letter()
         if letter is None or command != "tail-here":
             return None
-        return Place(ScreenName.TAIL, self._topic, f"partition={letter.id[0]}", start=f"+{letter.id[1]}")
+        return Location(ScreenName.TAIL, self._topic, f"partition={letter.id[0]}", start=f"+{letter.id[1]}")
 
     def current_topic(self) -> str | None:
         return self._topic
@@ -283,19 +291,21 @@ class DeadLettersView(DetailedTableView):
         cause, letter = self._selected_cause(), self._selected_letter()
         if cause is None or letter is None:
             return Selection()
-        connector = None if cause.cause.topic else connector_of(self.state.connectors, self._topic)
+        connector = (
+            None if cause.cause.topic else find_dead_letter_connector(self.state.connectors, self._topic)
+        )
         only = None if self._cause_id is None else letter.id[:2]
         to = "" if connector is None else connector.only_topic or ""
-        return Selection(thing=LettersHere(self._topic, cause.cause.id, only, to))
+        return Selection(thing=SelectedDeadLetters(self._topic, cause.cause.id, only, to))
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
         """Navigate to the selected cause's dead letters, or to the selected dead letter's record."""
         event.stop()
         self.post_message(
-            Go(
-                Place(SCREEN, self._topic, str(event.key))
+            Navigate(
+                Location(SCREEN, self._topic, str(event.key))
                 if self._cause_id is None
-                else self.location_for_command("tail-here") or Place(ScreenName.TAIL, self._topic)
+                else self.location_for_command("tail-here") or Location(ScreenName.TAIL, self._topic)
             )
         )

@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ktui.tui.exports.event_json import entry_line
-from ktui.tui.text.event_words import OBSERVED, folded
-from ktui.tui.text.times import Times
-from ktui.tui.views.events.rows import ShownStories
+from ktui.tui.text.event_words import OBSERVED, summarize_event_group
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.events.rows import FilteredEventGroups
 
 
-def folded_text(chosen: ShownStories, times: Times) -> Iterator[str]:
+def export_summary_lines(chosen: FilteredEventGroups, times: TimeFormatter) -> Iterator[str]:
     """Yield one line of text for each event group, with its start time and summary."""
     for group in chosen.stories:
         mark = OBSERVED if group.is_observed else " "
-        yield f"{mark}{times.full(group.started_at)}  {folded(group)}"
+        yield f"{mark}{times.full(group.started_at)}  {summarize_event_group(group)}"
 
 
-def raw_lines(chosen: ShownStories) -> Iterator[str]:
+def export_json_lines(chosen: FilteredEventGroups) -> Iterator[str]:
     """Yield one JSON line for each event, as `ktui events --json` prints it. Each group's cause comes first."""
     for group in chosen.stories:
         for index in range(group.size):

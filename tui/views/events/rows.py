@@ -8,28 +8,28 @@ from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, S
 from dataclasses import dataclass, field
 from typing import Final
 
-from ktui.adapters.timeline.changes import Changes
-from ktui.adapters.timeline.entries import Entry, Part
+from ktui.adapters.timeline.changes import ChangeBlock
+from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
 from ktui.adapters.timeline.kinds import UNCLEAN
-from ktui.adapters.timeline.story import Story, TimelineView
+from ktui.adapters.timeline.story import EventGroup, TimelineSnapshot
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.event_words import (
     OBSERVED,
-    consequences,
+    describe_consequences,
+    describe_entry,
+    entry_subject,
     entry_tone,
+    event_group_title,
+    event_group_tone,
     short_outcome,
-    story_tone,
-    subject,
-    title,
-    what_happened,
 )
 from ktui.tui.text.formats import counted, number
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("time", "TIME", 13),
@@ -38,33 +38,33 @@ COLUMNS: Final = (
     ColumnSpec("outcome", "", 12, Align.RIGHT),
 )
 CLOSED, OPEN = "▸", "▾"
-SLICE: Final = 2_000
+TOPICS_PER_STEP: Final = 2_000
 
 
-def is_folded(story: Story) -> bool:
+def is_expandable(story: EventGroup) -> bool:
     """Return whether an event group has more than one event, including dropped events."""
     return story.size + story.dropped > 1
 
 
 @frozen
-class EventLook:
+class EventTimeFormat:
     """The time formatter and the current time, which are used to display event times and ages."""
 
-    times: Times
+    times: TimeFormatter
     now: float
 
 
 @dataclass(frozen=True, eq=False)
-class ShownStories:
+class FilteredEventGroups:
     """The event groups to display, oldest first, and the events to list for those that are expanded.
 
     `opened` maps the ID of each expanded group to the indexes of its listed events, or to None for all of them.
     """
 
-    stories: Sequence[Story] = ()
+    stories: Sequence[EventGroup] = ()
     opened: Mapping[int, Sequence[int] | None] = field(default_factory=dict)
 
-    def entry_count(self, story: Story) -> int:
+    def entry_count(self, story: EventGroup) -> int:
         """Return the number of event rows below a group, which is 0 if the group is collapsed."""
         if story.id not in self.opened:
             return 0
@@ -76,7 +76,7 @@ class ShownStories:
 class EventRows:
     """The row model of the event table: groups newest first, with each expanded group's events below it."""
 
-    def __init__(self, chosen: ShownStories, look: EventLook) -> None:
+    def __init__(self, chosen: FilteredEventGroups, look: EventTimeFormat) -> None:
         self.chosen = chosen
         self._time_format = look
         self._starts: list[int] = []
@@ -96,7 +96,7 @@ class EventRows:
         """Return the index of an event group in the list of groups, using binary search by ID."""
         return bisect_left(self.chosen.stories, group_id, key=lambda group: group.id)
 
-    def event_at(self, index: int) -> tuple[Story, int | None]:
+    def event_at(self, index: int) -> tuple[EventGroup, int | None]:
         """Return a row's event group and the event's index in it. The index is None for the group's own row."""
         groups = self.chosen.stories
         opened = bisect_right(self._starts, index) - 1
@@ -143,42 +143,46 @@ class EventRows:
         is_listed = indexes is None or (is_in_range and indexes[offset] == entry_index)
         return row + 1 + offset if is_in_range and is_listed else None
 
-    def _group_row(self, group: Story) -> Row:
+    def _group_row(self, group: EventGroup) -> Row:
         """Return the summary row of an event group, or the event's own text if the group has only one."""
         time = self._time_cell(group.started_at, is_observed=group.is_observed)
-        tone = story_tone(group)
-        if not is_folded(group) and group.size:
+        tone = event_group_tone(group)
+        if not is_expandable(group) and group.size:
             entry = group.entry(0)
-            first, rest = in_two_cells(entry)
-            return Row(group.id, (time, Run(first, tone), Run(rest, tone), self._outcome_cell(group, tone)))
+            first, rest = split_event_text(entry)
+            return Row(
+                group.id, (time, TextRun(first, tone), TextRun(rest, tone), self._outcome_cell(group, tone))
+            )
         symbol = OPEN if group.id in self.chosen.opened else CLOSED
-        headline, rest = title(group), consequences(group)
-        if not rest and group.head is not None and not subject(group.head):
-            headline, rest = in_two_cells(group.head)
-        cells = (time, Run(headline, tone), Run(rest), self._outcome_cell(group, tone))
-        return Row(group.id, cells, sign=Run(symbol, Tone.MUTED))
+        headline, rest = event_group_title(group), describe_consequences(group)
+        if not rest and group.head is not None and not entry_subject(group.head):
+            headline, rest = split_event_text(group.head)
+        cells = (time, TextRun(headline, tone), TextRun(rest), self._outcome_cell(group, tone))
+        return Row(group.id, cells, sign=TextRun(symbol, Tone.MUTED))
 
-    def _outcome_cell(self, group: Story, tone: Tone) -> Run:
+    def _outcome_cell(self, group: EventGroup, tone: Tone) -> TextRun:
         """Return the cell that shows whether an event group is ongoing or resolved."""
-        return Run(short_outcome(group, self._time_format.now), tone if group.is_open else Tone.MUTED)
+        return TextRun(short_outcome(group, self._time_format.now), tone if group.is_open else Tone.MUTED)
 
-    def _entry_row(self, group: Story, entry_index: int) -> Row:
+    def _entry_row(self, group: EventGroup, entry_index: int) -> Row:
         """Return the indented row of one event in an expanded group."""
         entry = group.entry(entry_index)
         time = self._time_cell(entry.at, is_observed=entry.is_observed)
         tone = entry_tone(entry.kind) if entry.kind in UNCLEAN else Tone.NORMAL
-        first, rest = in_two_cells(entry)
-        return Row((group.id, entry_index), (time, Run(f"  {first}", tone), Run(rest, tone), Run("")))
+        first, rest = split_event_text(entry)
+        return Row(
+            (group.id, entry_index), (time, TextRun(f"  {first}", tone), TextRun(rest, tone), TextRun(""))
+        )
 
-    def _time_cell(self, at: float, *, is_observed: bool) -> Run:
+    def _time_cell(self, at: float, *, is_observed: bool) -> TextRun:
         """Return a time cell, marked as approximate if the event was detected by polling."""
         mark = OBSERVED if is_observed else " "
-        return Run(mark + self._time_format.times.exact(at, self._time_format.now), Tone.MUTED)
+        return TextRun(mark + self._time_format.times.exact(at, self._time_format.now), Tone.MUTED)
 
 
-def in_two_cells(entry: Entry) -> tuple[str, str]:
+def split_event_text(entry: TimelineEntry) -> tuple[str, str]:
     """Split an event's text into its subject and its description. Without a subject, split after the first word."""
-    name, description = subject(entry), what_happened(entry)
+    name, description = entry_subject(entry), describe_entry(entry)
     if name:
         return name, description
     first, _, rest = description.partition(" ")
@@ -186,29 +190,29 @@ def in_two_cells(entry: Entry) -> tuple[str, str]:
 
 
 @method_aliases(choose="select")
-class StorySearch:
+class EventGroupFilter:
     """A filter that selects event groups by text and broker, and caches the results for unchanged groups."""
 
     def __init__(self, name_filter: NameFilter, broker: int | None = None) -> None:
         self._filter = name_filter
         self._broker = broker
-        self._cached_matches: dict[Story, bool] = {}
-        self._times: Times | None = None
+        self._cached_matches: dict[EventGroup, bool] = {}
+        self._times: TimeFormatter | None = None
 
     def select(
-        self, view: TimelineView, opened: Collection[int], times: Times | None = None
-    ) -> Steps[ShownStories]:
+        self, view: TimelineSnapshot, opened: Collection[int], times: TimeFormatter | None = None
+    ) -> Steps[FilteredEventGroups]:
         """Select the matching groups incrementally, with the matching events of the groups in `opened`.
 
         If `times` is given, a filter such as `01:01` also matches a group's start time.
         """
         if times != self._times:
             self._times, self._cached_matches = times, {}
-        groups: Sequence[Story] = view.stories
+        groups: Sequence[EventGroup] = view.stories
         if not self._filter.is_empty or self._broker is not None:
             cached = self._cached_matches
             self._cached_matches = {}
-            matching: list[Story] = []
+            matching: list[EventGroup] = []
             for group in groups:
                 matches = cached.get(group)
                 if matches is None:
@@ -219,13 +223,13 @@ class StorySearch:
             groups = matching
         entries: dict[int, Sequence[int] | None] = {}
         for group in groups:
-            if group.id in opened and is_folded(group):
+            if group.id in opened and is_expandable(group):
                 entries[group.id] = (
                     (yield from self._matching_entries(group)) if not self._filter.is_empty else None
                 )
-        return ShownStories(groups, entries)
+        return FilteredEventGroups(groups, entries)
 
-    def _matches(self, group: Story) -> Steps[bool]:
+    def _matches(self, group: EventGroup) -> Steps[bool]:
         """Check incrementally whether a group involves the broker and its text or topics pass the filter."""
         if self._broker is not None and not _involves_broker(group, self._broker):
             return False
@@ -236,18 +240,21 @@ class StorySearch:
         # Match the time only if the filter looks like one, because a broker ID such as 3 occurs in most timestamps.
         is_time = ":" in self._filter.text
         when = f" {self._times.clock(group.started_at)}" if self._times and is_time else ""
-        if matches(f"{title(group)} {consequences(group)}{when}") is not self._filter.is_inverse:
+        if (
+            matches(f"{event_group_title(group)} {describe_consequences(group)}{when}")
+            is not self._filter.is_inverse
+        ):
             return not self._filter.is_inverse
         for part in group.parts:
             names = part.topics
-            for first in range(0, len(names), SLICE):
-                found = combine(map(matches, names[first : first + SLICE]))
+            for first in range(0, len(names), TOPICS_PER_STEP):
+                found = combine(map(matches, names[first : first + TOPICS_PER_STEP]))
                 if found is not self._filter.is_inverse:
                     return found
                 yield
         return self._filter.is_inverse
 
-    def _matching_entries(self, group: Story) -> Steps[Sequence[int] | None]:
+    def _matching_entries(self, group: EventGroup) -> Steps[Sequence[int] | None]:
         """Find the indexes of a group's events whose topic matches the filter, incrementally.
 
         Returns None, meaning all events, if no topic matches, because the filter then matched the group itself.
@@ -262,9 +269,9 @@ class StorySearch:
         return found or None
 
 
-def _matching_indexes(part: Part, matches: Callable[[str], bool]) -> Iterator[int]:
+def _matching_indexes(part: EntryBatch, matches: Callable[[str], bool]) -> Iterator[int]:
     """Yield the indexes of the events in one part of a group whose topic name matches."""
-    if isinstance(part, Changes):
+    if isinstance(part, ChangeBlock):
         topic_indexes = {topic_index for topic_index, name in enumerate(part.topics) if matches(name)}
         if topic_indexes:
             yield from (row for row, topic_index in enumerate(part.topic) if topic_index in topic_indexes)
@@ -272,19 +279,19 @@ def _matching_indexes(part: Part, matches: Callable[[str], bool]) -> Iterator[in
         yield 0
 
 
-def _involves_broker(group: Story, broker: int) -> bool:
+def _involves_broker(group: EventGroup, broker: int) -> bool:
     """Return whether an event group is about a broker, or names no broker but contains an event about it."""
     if group.broker is not None:
         return group.broker == broker
-    return any(isinstance(part, Entry) and part.broker == broker for part in group.parts)
+    return any(isinstance(part, TimelineEntry) and part.broker == broker for part in group.parts)
 
 
-def title_line(view: TimelineView, times: Times, now: float, about: str = "") -> Line:
+def title_line(view: TimelineSnapshot, times: TimeFormatter, now: float, about: str = "") -> Line:
     """Return a title such as `Events  1,204 changes since 13:12:00`, plus the number of dropped events."""
-    name = Run(f"Events{about}", Tone.TITLE)
+    name = TextRun(f"Events{about}", Tone.TITLE)
     if view.since is None:
-        return (name, Run("  not loaded", Tone.MUTED))
-    changes = Run(f"  {counted(view.kept, 'change')} since {times.short(view.since, now)}", Tone.MUTED)
+        return (name, TextRun("  not loaded", Tone.MUTED))
+    changes = TextRun(f"  {counted(view.kept, 'change')} since {times.short(view.since, now)}", Tone.MUTED)
     if not view.dropped:
         return (name, changes)
-    return (name, changes, Run(f"  {number(view.dropped)} older events dropped", Tone.WARN))
+    return (name, changes, TextRun(f"  {number(view.dropped)} older events dropped", Tone.WARN))

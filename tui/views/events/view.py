@@ -9,19 +9,19 @@ from typing import ClassVar
 from textual import on
 from textual.widget import Widget
 
-from ktui.adapters.timeline.entries import Entry
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console.past import is_recorded
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.exports.new_files import write_new
+from ktui.tui.exports.new_files import write_new_files
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import Steps
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.events import rows as events
-from ktui.tui.views.events.details import entry_lines, past_lines, story_lines
-from ktui.tui.views.events.export import folded_text, raw_lines
+from ktui.tui.views.events.details import earlier_events_hint, entry_lines, event_group_lines
+from ktui.tui.views.events.export import export_json_lines, export_summary_lines
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Go, Say
+from ktui.tui.views.messages import Navigate, Say
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
@@ -54,34 +54,36 @@ class EventsView(DetailedTableView):
         self.table = BigTable(self.COLUMNS, follow_top=True)
         self._expanded: set[int] = set()
         self._broker: int | None = None
-        self._search = events.StorySearch(NameFilter())
+        self._search = events.EventGroupFilter(NameFilter())
         self._hint_panel = LinesPanel(wrap=True, classes="footnote")
 
     def content(self) -> Sequence[Widget]:
         return (*super().content(), self._hint_panel)
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Show all events, or only those of the broker named by the location."""
         broker = place.subject if isinstance(place.subject, int) else None
         if broker != self._broker:
             self._broker = broker
-            self._search = events.StorySearch(self.name_filter, broker)
+            self._search = events.EventGroupFilter(self.name_filter, broker)
         self._hint_panel.display = self.state.player is None
         if self._hint_panel.display:
             self._hint_panel.show(
-                past_lines(self.state.snapshot.mode, is_recorded=is_recorded(self.state.settings.name))
+                earlier_events_hint(
+                    self.state.snapshot.mode, is_recorded=is_recorded(self.state.settings.name)
+                )
             )
         super().show_location(place)
 
     def set_filter(self, text: str) -> None:
-        self._search = events.StorySearch(NameFilter(text), self._broker)
+        self._search = events.EventGroupFilter(NameFilter(text), self._broker)
         super().set_filter(text)
 
     def build(self) -> Steps[RowModel]:
         """Filter the timeline incrementally and build its row model."""
         state = self.state
         groups = yield from self._search.select(state.timeline, self._expanded, state.times)
-        return events.EventRows(groups, events.EventLook(state.times, state.now()))
+        return events.EventRows(groups, events.EventTimeFormat(state.times, state.now()))
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the list of events in the selected group, or the untruncated text of a single event."""
@@ -90,10 +92,10 @@ class EventsView(DetailedTableView):
         if not isinstance(model, events.EventRows) or not 0 <= index < model.count:
             return ()
         group, entry_index = model.event_at(index)
-        time_format = events.EventLook(self.state.times, self.state.now())
-        if entry_index is not None or (group.size and not events.is_folded(group)):
+        time_format = events.EventTimeFormat(self.state.times, self.state.now())
+        if entry_index is not None or (group.size and not events.is_expandable(group)):
             return entry_lines(group.entry(entry_index or 0), time_format, self.size.width)
-        return story_lines(group, time_format, self.size.width, self.detail_height)
+        return event_group_lines(group, time_format, self.size.width, self.detail_height)
 
     def title(self) -> Line:
         suffix = "" if self._broker is None else f" for broker {self._broker}"
@@ -139,13 +141,13 @@ class EventsView(DetailedTableView):
         if not isinstance(model, events.EventRows):
             return
         group, entry_index = model.event_at(event.index)
-        if entry_index is None and events.is_folded(group):
+        if entry_index is None and events.is_expandable(group):
             self._expanded ^= {group.id}
             self.rebuild_from_start()
             return
         location = _event_location(group.entry(entry_index or 0))
         if location is not None:
-            self.post_message(Go(location))
+            self.post_message(Navigate(location))
 
     def current_topic(self) -> str | None:
         """Return the topic of the selected event, or None if it has none or an expandable group is selected."""
@@ -153,7 +155,7 @@ class EventsView(DetailedTableView):
         if not isinstance(model, events.EventRows) or not 0 <= index < model.count:
             return None
         group, entry_index = model.event_at(index)
-        if entry_index is None and events.is_folded(group):
+        if entry_index is None and events.is_expandable(group):
             return None
         return group.entry(entry_index or 0).topic if group.size else None
 
@@ -165,22 +167,22 @@ class EventsView(DetailedTableView):
             self.post_message(Say(message))
 
 
-def _event_location(entry: Entry) -> Place | None:
+def _event_location(entry: TimelineEntry) -> Location | None:
     """Return the location of an event's connector, topic or broker, or None if it has none."""
     if entry.connector is not None:
-        return Place(ScreenName.CONNECTOR, entry.connector)
+        return Location(ScreenName.CONNECTOR, entry.connector)
     if entry.topic is not None:
-        return Place(ScreenName.TOPIC, entry.topic)
-    return None if entry.broker is None else Place(ScreenName.BROKER, entry.broker)
+        return Location(ScreenName.TOPIC, entry.topic)
+    return None if entry.broker is None else Location(ScreenName.BROKER, entry.broker)
 
 
-def _write_export_files(groups: events.ShownStories, state: ConsoleState) -> str:
+def _write_export_files(groups: events.FilteredEventGroups, state: ConsoleState) -> str:
     """Write event groups to a text file and a JSON Lines file, and return a message about the result.
 
     This runs in a thread, because a long history is slow to write.
     """
     stem = f"ktui-events-{state.times.to_datetime(state.now()):%Y%m%d-%H%M%S}"
-    contents = {"txt": folded_text(groups, state.times), "jsonl": raw_lines(groups)}
-    return write_new(
+    contents = {"txt": export_summary_lines(groups, state.times), "jsonl": export_json_lines(groups)}
+    return write_new_files(
         stem, {extension: (f"{line}\n" for line in lines) for extension, lines in contents.items()}
     )

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from ktui.adapters.groups.model import PAST_STEP_S, Member, Past
-from ktui.adapters.groups.past.events import PastEvent, PastKind, events_of, members_at
-from ktui.adapters.groups.past.history import Behind, GroupHistory
+from ktui.adapters.groups.model import PAST_STEP_S, LagTimeline, Member
+from ktui.adapters.groups.past.events import GroupEvent, GroupEventKind, group_events, members_at
+from ktui.adapters.groups.past.history import GroupHistory, LagPeriod
 from ktui.tui.text.formats import UNKNOWN, age, counted, number
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.charts.area_chart import AreaData, Points, area_chart
 from ktui.widgets.charts.chart_axes import short_number
-from ktui.widgets.charts.marks import Happening
+from ktui.widgets.charts.marks import ChartEvent
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("at", "TIME", 12),
@@ -28,7 +28,7 @@ _MAX_LISTED_MEMBERS: Final = 3
 _MAX_CHART_MARKERS: Final = 6
 
 
-class CurveSize(NamedTuple):
+class LagChartSize(NamedTuple):
     """The size of a lag chart in cells, and the glyph set used to draw it."""
 
     width: int
@@ -36,7 +36,9 @@ class CurveSize(NamedTuple):
     glyphs: Glyphs = Glyphs.BLOCKS
 
 
-def facts(history: GroupHistory, times: Times, since: float | None = None) -> tuple[Line, ...]:
+def summary_lines(
+    history: GroupHistory, times: TimeFormatter, since: float | None = None
+) -> tuple[Line, ...]:
     """Return lines that say when the group lagged, when its history starts and what could not be read.
 
     `since` is the start time from the problem list, if the group is lagging now.
@@ -44,25 +46,27 @@ def facts(history: GroupHistory, times: Times, since: float | None = None) -> tu
     past = history.past
     if past.whole_from is None:
         reason = safe(past.reason or "the log is empty")
-        return ((Run(f"▲ Cannot read the group's history: {reason}. Showing live data only.", Tone.WARN),),)
+        return (
+            (TextRun(f"▲ Cannot read the group's history: {reason}. Showing live data only.", Tone.WARN),),
+        )
     now = past.read_at / 1000
     lines: list[Line] = [_status_line(history, times, now, since)]
     if past.reason:
-        lines.append((Run(f"▲ {safe(past.reason)}", Tone.WARN),))
-    lines += [(Run(f"▲ {safe(error)}", Tone.WARN),) for error in history.errors]
+        lines.append((TextRun(f"▲ {safe(past.reason)}", Tone.WARN),))
+    lines += [(TextRun(f"▲ {safe(error)}", Tone.WARN),) for error in history.errors]
     if not history.errors and not (history.points and history.points[-1].is_behind):
-        lines += [(Run(f"▲ {caveat}", Tone.WARN),) for caveat in history.doubts]
+        lines += [(TextRun(f"▲ {caveat}", Tone.WARN),) for caveat in history.doubts]
     return tuple(lines)
 
 
-def _status_line(history: GroupHistory, times: Times, now: float, since: float | None) -> Line:
+def _status_line(history: GroupHistory, times: TimeFormatter, now: float, since: float | None) -> Line:
     """Return a line with the group's lag status, its latest lag period, its rebalance count and the history's start."""
-    rebalances = sum(event.kind is PastKind.REBALANCED for event in events_of(history))
+    rebalances = sum(event.kind is GroupEventKind.REBALANCED for event in group_events(history))
     known_from = _format_to_second((history.past.whole_from or 0) / 1000, times, now)
-    overview = Run(f"   {counted(rebalances, 'rebalance')}   history starts {known_from}", Tone.MUTED)
+    overview = TextRun(f"   {counted(rebalances, 'rebalance')}   history starts {known_from}", Tone.MUTED)
     if not history.points:
-        return (Run("No commits", Tone.MUTED), overview)
-    lag = Run(f", lag {number(None if history.errors else history.points[-1].lag)}")
+        return (TextRun("No commits", Tone.MUTED), overview)
+    lag = TextRun(f", lag {number(None if history.errors else history.points[-1].lag)}")
     newest = history.behind[-1] if history.behind else None
     if newest is None:
         return (_non_lagging_status(history, since), lag, overview)
@@ -72,53 +76,53 @@ def _status_line(history: GroupHistory, times: Times, now: float, since: float |
             _format_lag_start(newest, times, now) if since is None else _format_to_second(since, times, now)
         )
         text = f"Lagging since {start_text}, for {age(now - began)}"
-        return (Run(text, Tone.BAD), lag, overview)
+        return (TextRun(text, Tone.BAD), lag, overview)
     until = _format_to_second(newest.ended_ms / 1000, times, now)
     start_text = _format_lag_start(newest, times, now)
     last_period = f"   lagged from {start_text} to {until}, peak lag {number(newest.peak.lag)}"
-    return (_non_lagging_status(history, since), lag, Run(last_period, Tone.WARN), overview)
+    return (_non_lagging_status(history, since), lag, TextRun(last_period, Tone.WARN), overview)
 
 
-def _non_lagging_status(history: GroupHistory, since: float | None) -> Run:
+def _non_lagging_status(history: GroupHistory, since: float | None) -> TextRun:
     """Describe a group that the history does not show as lagging now. Such a group is not necessarily healthy."""
     if history.errors:
-        return Run("Lag history is incomplete", Tone.WARN)
+        return TextRun("Lag history is incomplete", Tone.WARN)
     members = members_at(history.past.generations, history.past.read_at)
     lag = history.points[-1].lag
     if members == 0:
-        return Run("No members", Tone.MUTED if lag == 0 else Tone.WARN)
+        return TextRun("No members", Tone.MUTED if lag == 0 else Tone.WARN)
     if history.doubts or lag is None or since is not None:
-        return Run("Current status unknown", Tone.WARN)
+        return TextRun("Current status unknown", Tone.WARN)
     if members is None:
-        return Run("Not lagging now")
+        return TextRun("Not lagging now")
     never_lagged = not history.behind and all(point.lag is not None for point in history.points)
-    return Run("Kept up throughout" if never_lagged else "Keeping up", Tone.GOOD)
+    return TextRun("Kept up throughout" if never_lagged else "Keeping up", Tone.GOOD)
 
 
-def _format_to_second(at: float, times: Times, now: float) -> str:
+def _format_to_second(at: float, times: TimeFormatter, now: float) -> str:
     """Format a timestamp without fractions of a second, because it comes from a binary search."""
     return times.exact(at, now).partition(".")[0]
 
 
-def _format_lag_start(period: Behind, times: Times, now: float) -> str:
+def _format_lag_start(period: LagPeriod, times: TimeFormatter, now: float) -> str:
     """Format the start of a lag period, adding "or earlier" if the group was already lagging by then."""
     text = _format_to_second(period.began_ms / 1000, times, now)
     return f"{text} or earlier" if period.was_so_before else text
 
 
-def curve(history: GroupHistory, times: Times, size: CurveSize) -> tuple[Line, ...]:
+def history_lag_chart(history: GroupHistory, times: TimeFormatter, size: LagChartSize) -> tuple[Line, ...]:
     """Draw a group's lag over time, with markers where it fell behind and where members joined or left."""
     points = [(point.at_ms / 1000, point.lag) for point in history.points]
     return _draw_lag_chart(points, _chart_markers(history), times, size)
 
 
-def watched_curve(past: Past, times: Times, size: CurveSize) -> tuple[Line, ...]:
+def observed_lag_chart(past: LagTimeline, times: TimeFormatter, size: LagChartSize) -> tuple[Line, ...]:
     """Draw a group's lag over time from the samples that the console has collected itself."""
     return _draw_lag_chart([(float(step * PAST_STEP_S), lag) for step, lag in past], (), times, size)
 
 
 def _draw_lag_chart(
-    points: Points, marks: Sequence[Happening], times: Times, size: CurveSize
+    points: Points, marks: Sequence[ChartEvent], times: TimeFormatter, size: LagChartSize
 ) -> tuple[Line, ...]:
     """Draw lag samples as a titled area chart, or return no lines if no sample shows any lag."""
     if not any(lag for _, lag in points):
@@ -126,73 +130,80 @@ def _draw_lag_chart(
     start, end = points[0][0], points[-1][0]
     data = AreaData(points, end, max(1.0, end - start), short_number, times.shown_zone, tuple(marks))
     chart = area_chart(data, size.width, size.height, size.glyphs)
-    return ((Run("Total lag", Tone.TITLE),), *chart)
+    return ((TextRun("Total lag", Tone.TITLE),), *chart)
 
 
-def _chart_markers(history: GroupHistory) -> Sequence[Happening]:
+def _chart_markers(history: GroupHistory) -> Sequence[ChartEvent]:
     """Return chart markers for the most recent membership changes and starts of lag."""
     marks = []
-    for event in events_of(history):
-        if event.kind is PastKind.FELL_BEHIND:
-            marks.append(Happening(event.at_ms / 1000, "lagging", Tone.BAD))
+    for event in group_events(history):
+        if event.kind is GroupEventKind.FELL_BEHIND:
+            marks.append(ChartEvent(event.at_ms / 1000, "lagging", Tone.BAD))
         elif event.joined or event.left:
             marks.append(
-                Happening(
+                ChartEvent(
                     event.at_ms / 1000, _format_member_delta(event), Tone.WARN if event.left else Tone.MUTED
                 )
             )
     return marks[-_MAX_CHART_MARKERS:]
 
 
-def _format_member_delta(event: PastEvent) -> str:
+def _format_member_delta(event: GroupEvent) -> str:
     """Format the numbers of members that joined and left, such as `+2 -1`."""
     deltas = [f"+{len(event.joined)}"] if event.joined else []
     deltas += [f"-{len(event.left)}"] if event.left else []
     return " ".join(deltas)
 
 
-def event_rows(history: GroupHistory, times: Times) -> list[Row]:
+def event_rows(history: GroupHistory, times: TimeFormatter) -> list[Row]:
     """Return a row for each group event, newest first. Stable keys keep the cursor in place as events are added."""
     now = history.past.read_at / 1000
     rows = [
         Row(
             (event.at_ms, event.kind, event.generation),
-            (Run(times.exact(event.at_ms / 1000, now), Tone.MUTED), members(history, event), words(event)),
+            (
+                TextRun(times.exact(event.at_ms / 1000, now), Tone.MUTED),
+                member_count_cell(history, event),
+                describe_group_event(event),
+            ),
         )
-        for event in events_of(history)
+        for event in group_events(history)
     ]
     return rows[::-1]
 
 
-def members(history: GroupHistory, event: PastEvent) -> Run:
+def member_count_cell(history: GroupHistory, event: GroupEvent) -> TextRun:
     """Return a cell with the number of members that the group had after an event."""
     count = members_at(history.past.generations, event.at_ms)
-    return Run(UNKNOWN if count is None else str(count), Tone.BAD if count == 0 else Tone.NORMAL)
+    return TextRun(UNKNOWN if count is None else str(count), Tone.BAD if count == 0 else Tone.NORMAL)
 
 
-def words(event: PastEvent) -> Line:
+def describe_group_event(event: GroupEvent) -> Line:
     """Return a one-line description of an event in a group's history."""
     match event.kind:
-        case PastKind.FELL_BEHIND:
-            return (Run(f"fell behind: peak lag {number(event.lag)}", Tone.BAD),)
-        case PastKind.CAUGHT_UP:
-            return (Run("caught up", Tone.GOOD),)
-        case PastKind.CREATED:
-            return (Run("the group was created"),)
-        case PastKind.DELETED:
-            return (Run("the group was deleted", Tone.WARN),)
-        case PastKind.RESTARTED:
-            return (Run(f"restarted: {_format_members(event.joined)}   "), Run("no rebalance", Tone.MUTED))
+        case GroupEventKind.FELL_BEHIND:
+            return (TextRun(f"fell behind: peak lag {number(event.lag)}", Tone.BAD),)
+        case GroupEventKind.CAUGHT_UP:
+            return (TextRun("caught up", Tone.GOOD),)
+        case GroupEventKind.CREATED:
+            return (TextRun("the group was created"),)
+        case GroupEventKind.DELETED:
+            return (TextRun("the group was deleted", Tone.WARN),)
+        case GroupEventKind.RESTARTED:
+            return (
+                TextRun(f"restarted: {_format_members(event.joined)}   "),
+                TextRun("no rebalance", Tone.MUTED),
+            )
     runs = []
     if event.new_type is not None:
-        runs.append(Run(f"type changed to {event.new_type}   "))
+        runs.append(TextRun(f"type changed to {event.new_type}   "))
     if event.left:
-        runs.append(Run(f"left: {_format_members(event.left)}   ", Tone.WARN))
+        runs.append(TextRun(f"left: {_format_members(event.left)}   ", Tone.WARN))
     if event.joined:
-        runs.append(Run(f"joined: {_format_members(event.joined)}   ", Tone.GOOD))
+        runs.append(TextRun(f"joined: {_format_members(event.joined)}   ", Tone.GOOD))
     if event.members == 0:
-        runs.append(Run("no members remain   ", Tone.BAD))
-    return (*runs, Run(f"rebalance {event.generation}", Tone.MUTED if runs else Tone.NORMAL))
+        runs.append(TextRun("no members remain   ", Tone.BAD))
+    return (*runs, TextRun(f"rebalance {event.generation}", Tone.MUTED if runs else Tone.NORMAL))
 
 
 def _format_members(members: Sequence[Member]) -> str:

@@ -8,27 +8,27 @@ from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual.widget import Widget
 
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.groups.past.history import GroupHistory, history_of, read_history
-from ktui.adapters.groups.past.model import GroupPast
-from ktui.adapters.groups.view import Wanted
-from ktui.tui.actions.page_stack import Place
+from ktui.adapters.groups.past.history import GroupHistory, compute_history, read_history
+from ktui.adapters.groups.past.model import GroupLog
+from ktui.adapters.groups.view import GroupInterest
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.groups import GroupHere
+from ktui.tui.kinds.groups import SelectedGroup
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.fresh_reader import FreshReader
+from ktui.tui.views.fresh_reader import PeriodicReader
 from ktui.tui.views.group_history import rows
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.view import View
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
-from ktui.widgets.text.cells import Line, Run, Tone, plain
+from ktui.widgets.text.cells import Line, TextRun, Tone, plain
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 SPANS: Final = {
     "1 h": timedelta(hours=1),
@@ -77,12 +77,12 @@ class GroupHistoryView(View):
         super().__init__(state)
         self._group = ""
         self._span = _DEFAULT_SPAN_INDEX
-        self._cached_log: GroupPast | None = None
+        self._cached_log: GroupLog | None = None
         """The group's log from the last read, which is reused when only the time range has changed."""
         self._summary_panel = LinesPanel(classes="facts", wrap=True)
         self._chart_panel = LinesPanel(classes="curve")
         self._table = BigTable(rows.COLUMNS)
-        self._reader: FreshReader[GroupHistory] = FreshReader(
+        self._reader: PeriodicReader[GroupHistory] = PeriodicReader(
             state, self, self._handle_result, self._load_history, period_s=PERIOD_S, rests=_DURATION_FACTOR
         )
 
@@ -92,7 +92,7 @@ class GroupHistoryView(View):
     def focus_content(self) -> None:
         self._table.focus()
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Show the history of the location's group, discarding the history of any other group."""
         name = str(place.subject)
         if name != self._group:
@@ -101,7 +101,7 @@ class GroupHistoryView(View):
             self._reader.invalidate()
         super().show_location(place)
 
-    async def _load_history(self, cluster: Cluster) -> GroupHistory:
+    async def _load_history(self, cluster: LiveCluster) -> GroupHistory:
         """Read the group's history for the selected time range, or recompute it from the cached log.
 
         Raises NoResponseError if the log cannot be read for a reason other than a missing permission.
@@ -109,7 +109,7 @@ class GroupHistoryView(View):
         topics, log = self.state.newest.topics, self._cached_log
         since_ms = round(self.state.now() * 1000) - tuple(SPANS.values())[self._span] // _MS
         if log is not None:
-            return await history_of(cluster.pool, topics, log, since_ms)
+            return await compute_history(cluster.pool, topics, log, since_ms)
         history = await read_history(cluster.pool, topics, self._group, since_ms)
         if history.past.whole_from is None and history.past.reason and not history.past.is_denied:
             # Raising keeps the previous history on the screen and triggers an early retry.
@@ -130,10 +130,10 @@ class GroupHistoryView(View):
         if history is not None and history.past.group != self._group:
             history = None
         if history is None and self._reader.error is not None:
-            history = GroupHistory(GroupPast(self._group, reason=str(self._reader.error)), 0)
+            history = GroupHistory(GroupLog(self._group, reason=str(self._reader.error)), 0)
         times = self.state.times
         since = self.state.problems.group_since(self._group)
-        summary = () if history is None else rows.facts(history, times, since)
+        summary = () if history is None else rows.summary_lines(history, times, since)
         self._summary_panel.show(summary)
         self._show_lag_chart(history)
         self._table.empty_text = self.replace_if_paused(self._empty_text(history))
@@ -143,13 +143,13 @@ class GroupHistoryView(View):
     def _show_lag_chart(self, history: GroupHistory | None) -> None:
         """Draw the lag chart from the history or, if that could not be read, from the console's own samples."""
         height = max(_MIN_CHART_HEIGHT, int(self.app.size.height * _CHART_HEIGHT_SHARE))
-        size = rows.CurveSize(self.available_width - 2, height, self.state.glyphs)
+        size = rows.LagChartSize(self.available_width - 2, height, self.state.glyphs)
         detail = self.state.groups.details.get(self._group)
         lines: Sequence[Line] = ()
         if history is not None and history.past.whole_from is not None:
-            lines = rows.curve(history, self.state.times, size)
+            lines = rows.history_lag_chart(history, self.state.times, size)
         elif history is not None and detail is not None:
-            lines = rows.watched_curve(detail.past, self.state.times, size)
+            lines = rows.observed_lag_chart(detail.past, self.state.times, size)
         self._chart_panel.display = bool(lines)
         self._chart_panel.show(lines)
 
@@ -163,23 +163,25 @@ class GroupHistoryView(View):
             return "Reading __consumer_offsets…"
         return "No rebalances in this time range." if history.past.whole_from is not None else ""
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus any failure to refresh the history, which may then be very old."""
         return (*super().faults(), *self._reader.faults("history", f"group {self._group}"))
 
-    def wanted_groups(self) -> Wanted:
+    def wanted_groups(self) -> GroupInterest:
         """Return a request to poll this group, so that its live lag can be charted if the history is unreadable."""
-        return Wanted(groups=frozenset({self._group}))
+        return GroupInterest(groups=frozenset({self._group}))
 
     def title(self) -> Line:
-        return (Run(safe(self._group), Tone.TITLE), Run("  history", Tone.MUTED))
+        return (TextRun(safe(self._group), Tone.TITLE), TextRun("  history", Tone.MUTED))
 
     def remarks(self) -> Sequence[Line]:
         """Return the list of time ranges, with the active one highlighted."""
         names = enumerate(SPANS)
         return (
             tuple(
-                Run(f" [{name}]", Tone.ACCENT) if index == self._span else Run(f"  {name} ", Tone.MUTED)
+                TextRun(f" [{name}]", Tone.ACCENT)
+                if index == self._span
+                else TextRun(f"  {name} ", Tone.MUTED)
                 for index, name in names
             ),
         )
@@ -198,7 +200,7 @@ class GroupHistoryView(View):
 
     def current_selection(self) -> Selection:
         """Return the group being shown as the selection."""
-        return Selection(thing=GroupHere(self._group))
+        return Selection(thing=SelectedGroup(self._group))
 
     def clipboard_text(self) -> str | None:
         """Return the selected row as tab-separated text, or the group's name if no row is selected."""

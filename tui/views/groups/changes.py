@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from ktui.adapters.changes.registry import BY_NAME
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.tui.actions.selected import Selection
 from ktui.tui.dialogs.host import DialogHost
-from ktui.tui.dialogs.opening import ask
+from ktui.tui.dialogs.opening import prompt_for_change
 
 
-async def reset(app: DialogHost, chosen: Selection) -> None:
+async def prompt_reset_offsets(app: DialogHost, chosen: Selection) -> None:
     """Open the form that resets offsets, prefilled with the selected topic or partition. Runs in a worker."""
     indexes = ",".join(map(str, chosen.partitions.get(chosen.topic or "", ())))
     defaults = {"only": f"{chosen.topic}:{indexes}" if indexes else chosen.topic or ""}
-    await ask(app, BY_NAME["reset-offsets"], chosen, defaults)
+    await prompt_for_change(app, OPERATIONS_BY_NAME["reset-offsets"], chosen, defaults)

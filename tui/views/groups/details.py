@@ -6,23 +6,23 @@ from collections.abc import Mapping, Sequence
 from itertools import zip_longest
 from typing import Final, NamedTuple
 
-from ktui.adapters.groups.model import GroupDetail, GroupPart
-from ktui.tui.cells.lag_cells import behind_cell, committed_cell, is_behind, part_lag_cell
+from ktui.adapters.groups.model import GroupDetail, GroupPartition
+from ktui.tui.cells.lag_cells import committed_cell, is_behind, part_lag_cell, time_lag_cell
 from ktui.tui.text.formats import counted, number
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.detailed_table import heading
-from ktui.tui.views.group_history.rows import CurveSize, watched_curve
-from ktui.tui.views.groups.notes import KeptFor, next_step, notes
+from ktui.tui.views.group_history.rows import LagChartSize, observed_lag_chart
+from ktui.tui.views.groups.notes import RetentionLookup, lag_advice, offset_warnings
 from ktui.widgets.charts.sparklines import Glyphs
-from ktui.widgets.text.cells import Align, Line, Run, Tone
+from ktui.widgets.text.cells import Align, Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width, fit, fit_line, wrap_line
 
 _MAX_NAME_WIDTH: Final = 30
 _MIN_NAME_WIDTH: Final = 14
 _NUMBER_WIDTH: Final = 11
 _INDENT_WIDTH: Final = 3
-_INDENT: Final = Run(" " * _INDENT_WIDTH)
+_INDENT: Final = TextRun(" " * _INDENT_WIDTH)
 _GAP: Final = 4
 _MIN_CHART_WIDTH: Final = 40
 _MIN_CHART_HEIGHT: Final = 6
@@ -30,18 +30,18 @@ _MAX_CHART_HEIGHT: Final = 16
 _UNITS_S: Final = (86_400, 3_600, 60)
 
 
-class GroupLook(NamedTuple):
+class GroupDetailOptions(NamedTuple):
     """The display settings and the retention lookup used to render a group's detail panel."""
 
-    times: Times
-    kept_for: KeptFor = lambda topic: None
+    times: TimeFormatter
+    kept_for: RetentionLookup = lambda topic: None
     """A function that returns a topic's retention time in seconds."""
     keymap: Mapping[str, str] | None = {}
     """The key bindings used in advice, or None in a replay, where no advice is given."""
     glyphs: Glyphs = Glyphs.BLOCKS
 
 
-def group_lines(detail: GroupDetail, look: GroupLook, width: int, height: int) -> Sequence[Line]:
+def group_lines(detail: GroupDetail, look: GroupDetailOptions, width: int, height: int) -> Sequence[Line]:
     """Return a group's heading, warnings and partitions, plus a lag chart if it is lagging and there is space.
 
     Returns no lines while the group's offsets are unknown.
@@ -50,60 +50,60 @@ def group_lines(detail: GroupDetail, look: GroupLook, width: int, height: int) -
         return ()
     members = "" if detail.seen is None else f", {counted(len(detail.seen.members), 'member')}"
     counts = f"  {counted(len(detail.parts), 'partition')}{members}"
-    title = heading((Run(safe(detail.name), Tone.TITLE), Run(counts, Tone.MUTED)), width)
-    messages = (*next_step(detail, look.keymap), *notes(detail.parts, look.kept_for))
+    title = heading((TextRun(safe(detail.name), Tone.TITLE), TextRun(counts, Tone.MUTED)), width)
+    messages = (*lag_advice(detail, look.keymap), *offset_warnings(detail.parts, look.kept_for))
     wrapped = [(_INDENT, *line) for message in messages for line in wrap_line(message, width - _INDENT_WIDTH)]
     available_height = max(1, height - 1 - len(wrapped))
     table = _partition_table(detail.parts, available_height)
     table_width = max(map(cell_width, table)) + _GAP
-    size = CurveSize(width - table_width, min(available_height - 1, _MAX_CHART_HEIGHT), look.glyphs)
+    size = LagChartSize(width - table_width, min(available_height - 1, _MAX_CHART_HEIGHT), look.glyphs)
     chart: Sequence[Line] = ()
     if size.width >= _MIN_CHART_WIDTH and size.height >= _MIN_CHART_HEIGHT and is_behind(detail):
-        chart = watched_curve(detail.past, look.times, size)
-    return (title, *wrapped, *beside(table, chart, table_width))
+        chart = observed_lag_chart(detail.past, look.times, size)
+    return (title, *wrapped, *join_side_by_side(table, chart, table_width))
 
 
-def _partition_table(parts: Sequence[GroupPart], available_height: int) -> Sequence[Line]:
+def _partition_table(parts: Sequence[GroupPartition], available_height: int) -> Sequence[Line]:
     """Return a table of as many partitions as fit, sorted by displayed time lag and then by lag, highest first."""
     worst = sorted(
         parts, key=lambda part: (-_rounded_time_lag(part), -(part.lag or 0), part.topic, part.index)
     )
     shown = worst if len(worst) < available_height else worst[: max(1, available_height - 2)]
-    longest = max(cell_width((Run(_partition_name(part)),)) for part in shown)
+    longest = max(cell_width((TextRun(_partition_name(part)),)) for part in shown)
     name_width = min(_MAX_NAME_WIDTH, max(_MIN_NAME_WIDTH, longest + 1))
     lines = (_header_line(name_width), *(_partition_line(part, name_width) for part in shown))
     remaining = len(worst) - len(shown)
-    return (*lines, (_INDENT, Run(f"and {number(remaining)} more", Tone.MUTED))) if remaining else lines
+    return (*lines, (_INDENT, TextRun(f"and {number(remaining)} more", Tone.MUTED))) if remaining else lines
 
 
-def _rounded_time_lag(part: GroupPart) -> int:
+def _rounded_time_lag(part: GroupPartition) -> int:
     """Round a partition's time lag down to its display unit, so that lags that look equal sort as equal."""
     seconds = int(part.behind_s or 0)
     return next((seconds - seconds % unit for unit in _UNITS_S if seconds >= unit), seconds)
 
 
-def beside(lines: Sequence[Line], others: Sequence[Line], left: int) -> Sequence[Line]:
+def join_side_by_side(lines: Sequence[Line], others: Sequence[Line], left: int) -> Sequence[Line]:
     """Place `others` to the right of `lines`, which are fitted to `left` cells."""
     pairs = zip_longest(lines, others, fillvalue=())
     return tuple((*fit_line(line, left), *other) if other else line for line, other in pairs)
 
 
-def _partition_name(part: GroupPart) -> str:
+def _partition_name(part: GroupPartition) -> str:
     return f"{safe(part.topic)}-{part.index}"
 
 
-def _partition_line(part: GroupPart, name_width: int) -> Line:
+def _partition_line(part: GroupPartition, name_width: int) -> Line:
     """Format a partition's name, committed offset, end offset, lag, time lag and consumer."""
     member = part.member
     cells = (
-        Run(committed_cell(part).text),
-        Run(number(part.end)),
+        TextRun(committed_cell(part).text),
+        TextRun(number(part.end)),
         part_lag_cell(part),
-        behind_cell(part),
+        time_lag_cell(part),
     )
     fitted = (run for cell in cells for run in fit_line(cell, _NUMBER_WIDTH, Align.RIGHT))
     client = "" if member is None else f"  {safe(member.client_id)}"
-    return (Run("   " + fit(_partition_name(part), name_width)), *fitted, Run(client, Tone.MUTED))
+    return (TextRun("   " + fit(_partition_name(part), name_width)), *fitted, TextRun(client, Tone.MUTED))
 
 
 def _header_line(name_width: int) -> Line:
@@ -111,4 +111,4 @@ def _header_line(name_width: int) -> Line:
     numbers = "".join(
         fit(title, _NUMBER_WIDTH, Align.RIGHT) for title in ("COMMITTED", "END", "LAG", "TIME LAG")
     )
-    return (Run(f"   {fit('PARTITION', name_width)}{numbers}  CONSUMER", Tone.MUTED),)
+    return (TextRun(f"   {fit('PARTITION', name_width)}{numbers}  CONSUMER", Tone.MUTED),)

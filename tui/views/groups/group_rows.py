@@ -6,25 +6,25 @@ from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from functools import cached_property
 from typing import Final
 
-from ktui.adapters.acls.model import exact
-from ktui.adapters.groups.model import GroupDetail, GroupListed, GroupPart, LagStatus, Member
-from ktui.tui.cells.group_cells import state_cell, state_of, type_word
+from ktui.adapters.acls.model import quote_if_padded
+from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, LagStatus, Member
+from ktui.tui.cells.group_cells import group_state, group_type_label, state_cell
 from ktui.tui.cells.lag_cells import (
     NONE,
-    behind_cell,
     catch_up_cell,
     committed_cell,
     is_late,
     lag_cell,
     part_lag_cell,
     status_cell,
+    time_lag_cell,
     trend_cell,
 )
 from ktui.tui.text.formats import UNKNOWN, counted, number
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.groups.notes import KeptFor, notes
+from ktui.tui.views.groups.notes import RetentionLookup, offset_warnings
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
 PARTITION_COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 20, grow=True, min_width=12, holds_names=True),
@@ -51,10 +51,10 @@ MEMBER_COLUMNS: Final = (
 _UNHEALTHY_STATUSES: Final = frozenset(LagStatus) - {LagStatus.OK}
 
 
-def facts(
-    group: GroupListed,
+def summary_lines(
+    group: GroupListing,
     detail: GroupDetail | None,
-    kept_for: KeptFor = lambda topic: None,
+    kept_for: RetentionLookup = lambda topic: None,
     *,
     is_stale: bool = False,
 ) -> tuple[Line, ...]:
@@ -69,34 +69,34 @@ def facts(
     members = UNKNOWN if description is None else counted(len(description.members), "member")
     lines: list[Line] = [
         (
-            state_cell(state_of(group, detail)),
-            Run(f"   {members}{assignor}   coordinator: broker {group.coordinator}", Tone.MUTED),
+            state_cell(group_state(group, detail)),
+            TextRun(f"   {members}{assignor}   coordinator: broker {group.coordinator}", Tone.MUTED),
         ),
         (
-            Run("time lag ", Tone.MUTED),
-            behind_cell(detail),
-            Run("   lag ", Tone.MUTED),
+            TextRun("time lag ", Tone.MUTED),
+            time_lag_cell(detail),
+            TextRun("   lag ", Tone.MUTED),
             lag_cell(detail),
-            Run("   trend ", Tone.MUTED),
+            TextRun("   trend ", Tone.MUTED),
             trend_cell(None if detail is None else detail.trend, lag),
-            *((Run("   catch-up ", Tone.MUTED), catch_up_cell(detail)) if lag else ()),
-            Run("   status ", Tone.MUTED),
-            Run("unknown: coordinator unavailable", Tone.WARN) if is_stale else status_cell(detail),
+            *((TextRun("   catch-up ", Tone.MUTED), catch_up_cell(detail)) if lag else ()),
+            TextRun("   status ", Tone.MUTED),
+            TextRun("unknown: coordinator unavailable", Tone.WARN) if is_stale else status_cell(detail),
         ),
-        *notes(() if detail is None else detail.parts or (), kept_for),
+        *offset_warnings(() if detail is None else detail.parts or (), kept_for),
     ]
     if detail is not None and detail.reason:
-        lines.append((Run(f"▲ {safe(detail.reason)}", Tone.WARN),))
+        lines.append((TextRun(f"▲ {safe(detail.reason)}", Tone.WARN),))
     return tuple(lines)
 
 
-def title(name: str, group: GroupListed | None) -> Line:
+def title(name: str, group: GroupListing | None) -> Line:
     """Return the screen title: the group's name and type."""
-    kind = () if group is None else (Run(f"  {type_word(group)}", Tone.MUTED),)
-    return (Run(safe(exact(name)), Tone.TITLE), *kind)
+    kind = () if group is None else (TextRun(f"  {group_type_label(group)}", Tone.MUTED),)
+    return (TextRun(safe(quote_if_padded(name)), Tone.TITLE), *kind)
 
 
-class PartitionRows:
+class GroupPartitionRows:
     """The row model of a group's partitions, keyed by topic and partition index.
 
     Rows are built on demand, because a group can have thousands of partitions.
@@ -104,7 +104,7 @@ class PartitionRows:
 
     def __init__(
         self,
-        parts: Sequence[GroupPart],
+        parts: Sequence[GroupPartition],
         matches: Callable[[str], bool],
         *,
         is_empty: bool = False,
@@ -120,7 +120,9 @@ class PartitionRows:
 
     def row(self, index: int) -> Row:
         part = self._parts[index]
-        status = Run("unknown", Tone.WARN) if self._is_stale else status_cell(part, is_empty=self._is_empty)
+        status = (
+            TextRun("unknown", Tone.WARN) if self._is_stale else status_cell(part, is_empty=self._is_empty)
+        )
         return _partition_row(part, status)
 
     def index_of(self, key: Hashable) -> int | None:
@@ -133,39 +135,39 @@ class PartitionRows:
 
 
 def partition_rows(
-    parts: Iterable[GroupPart], matches: Callable[[str], bool], *, is_empty: bool = False
+    parts: Iterable[GroupPartition], matches: Callable[[str], bool], *, is_empty: bool = False
 ) -> list[Row]:
     """Return a list with a row for each of a group's partitions whose topic matches."""
-    rows = PartitionRows(tuple(parts), matches, is_empty=is_empty)
+    rows = GroupPartitionRows(tuple(parts), matches, is_empty=is_empty)
     return [rows.row(index) for index in range(rows.count)]
 
 
-def those_behind_first(parts: Iterable[GroupPart]) -> list[GroupPart]:
+def sort_lagging_first(parts: Iterable[GroupPartition]) -> list[GroupPartition]:
     """Move lagging or unhealthy partitions to the front, so that one stuck partition among hundreds is visible."""
     return sorted(parts, key=lambda part: not (is_late(part) or part.status in _UNHEALTHY_STATUSES))
 
 
-def _partition_row(part: GroupPart, status: Run) -> Row:
+def _partition_row(part: GroupPartition, status: TextRun) -> Row:
     """Return the table row for a partition's offsets, lag, status and consumer."""
     member = part.member
     cells = (
-        Run(safe(part.topic)),
-        Run(str(part.index)),
+        TextRun(safe(part.topic)),
+        TextRun(str(part.index)),
         committed_cell(part),
-        Run(number(part.end), Tone.MUTED),
+        TextRun(number(part.end), Tone.MUTED),
         part_lag_cell(part),
-        behind_cell(part),
+        time_lag_cell(part),
         trend_cell(part.trend, part.lag),
         _no_commit_cell(part) if part.committed is None else status,
-        Run(NONE if member is None else safe(member.client_id), Tone.MUTED),
-        Run(NONE if member is None else safe(member.host), Tone.MUTED),
+        TextRun(NONE if member is None else safe(member.client_id), Tone.MUTED),
+        TextRun(NONE if member is None else safe(member.host), Tone.MUTED),
     )
     return Row((part.topic, part.index), cells)
 
 
-def _no_commit_cell(part: GroupPart) -> Run:
+def _no_commit_cell(part: GroupPartition) -> TextRun:
     """Return the status cell of a partition without a committed offset: unknown if hidden, else "never committed"."""
-    return Run(UNKNOWN if part.is_hidden else "never committed", Tone.MUTED)
+    return TextRun(UNKNOWN if part.is_hidden else "never committed", Tone.MUTED)
 
 
 def member_rows(members: Iterable[Member], matches: Callable[[str], bool]) -> list[Row]:
@@ -182,12 +184,12 @@ def _member_row(member: Member) -> Row:
     assigned = member.assigned
     count = UNKNOWN if assigned is None else number(sum(map(len, assigned.values())))
     cells = (
-        Run(safe(member.client_id)),
-        Run(safe(member.host), Tone.MUTED),
-        Run(count),
-        Run(UNKNOWN if assigned is None else assigned_text(member), Tone.MUTED),
-        Run(safe(member.instance_id or NONE), Tone.MUTED),
-        Run(safe(member.id), Tone.MUTED),
+        TextRun(safe(member.client_id)),
+        TextRun(safe(member.host), Tone.MUTED),
+        TextRun(count),
+        TextRun(UNKNOWN if assigned is None else assigned_text(member), Tone.MUTED),
+        TextRun(safe(member.instance_id or NONE), Tone.MUTED),
+        TextRun(safe(member.id), Tone.MUTED),
     )
     return Row(member.id, cells)
 
@@ -195,10 +197,12 @@ def _member_row(member: Member) -> Row:
 def assigned_text(member: Member) -> str:
     """Format a member's assignment, such as `orders 0-2,5  payments 1`, or return `-` if it is empty."""
     parts = (member.assigned or {}).items()
-    return "  ".join(f"{safe(topic)} {ranges(indexes)}" for topic, indexes in sorted(parts)) or NONE
+    return (
+        "  ".join(f"{safe(topic)} {format_index_ranges(indexes)}" for topic, indexes in sorted(parts)) or NONE
+    )
 
 
-def ranges(indexes: Iterable[int]) -> str:
+def format_index_ranges(indexes: Iterable[int]) -> str:
     """Format partition indexes as compact ranges, such as `0-2,5`."""
     runs: list[list[int]] = []
     for index in sorted(indexes):

@@ -8,24 +8,24 @@ from typing import ClassVar
 
 from textual import on
 
-from ktui.adapters.changes.groups.offsets_file import offsets_text
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.changes.groups.offsets_file import format_offsets_csv
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.groups.judgement import has_members
-from ktui.adapters.groups.model import GroupDetail, GroupListed, GroupPart
-from ktui.adapters.groups.view import Wanted
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition
+from ktui.adapters.groups.view import GroupInterest
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.exports.new_files import write_new
-from ktui.tui.kinds.groups import GroupHere
+from ktui.tui.exports.new_files import write_new_files
+from ktui.tui.kinds.groups import SelectedGroup
 from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.formats import counted
-from ktui.tui.text.internal_topics import no_groups_hint, why_no_groups
+from ktui.tui.text.internal_topics import no_groups_hint, no_groups_reason
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.groups import group_rows
-from ktui.tui.views.groups.notes import kept_in
+from ktui.tui.views.groups.notes import retention_lookup
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Go, Say
+from ktui.tui.views.messages import Navigate, Say
 from ktui.tui.views.tabbed_view import TabbedView
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import EMPTY_MODEL, RowModel, TupleModel
@@ -78,7 +78,7 @@ class GroupView(TabbedView):
         super().__init__(state, {tab: BigTable(shown) for tab, shown in columns.items()})
 
     @property
-    def _group(self) -> GroupListed | None:
+    def _group(self) -> GroupListing | None:
         """Return the group's entry in the group list, or None if it is not listed."""
         return self.state.groups.by_name.get(self.subject)
 
@@ -90,9 +90,11 @@ class GroupView(TabbedView):
     def update_view(self) -> None:
         """Refresh the group's summary and the active tab's table."""
         group, detail = self._group, self._detail
-        retention = kept_in(self.state.snapshot.topics)
+        retention = retention_lookup(self.state.snapshot.topics)
         is_stale = group is not None and self.state.groups.is_stale(group)
-        lines = group_rows.facts(group, detail, retention, is_stale=is_stale) if group is not None else ()
+        lines = (
+            group_rows.summary_lines(group, detail, retention, is_stale=is_stale) if group is not None else ()
+        )
         self.show_facts(lines)
         self.show_tabs()
         self.table.empty_text = self._empty_text(group, detail)
@@ -107,17 +109,19 @@ class GroupView(TabbedView):
         if self.tab == GroupTab.MEMBERS:
             members = detail.seen.members if detail.seen is not None else ()
             return TupleModel(group_rows.member_rows(members, matches))
-        parts = group_rows.those_behind_first(detail.parts or ())
+        parts = group_rows.sort_lagging_first(detail.parts or ())
         group = self.state.groups.by_name.get(detail.name)
         is_stale = group is not None and self.state.groups.is_stale(group)
-        return group_rows.PartitionRows(parts, matches, is_empty=not has_members(detail), is_stale=is_stale)
+        return group_rows.GroupPartitionRows(
+            parts, matches, is_empty=not has_members(detail), is_stale=is_stale
+        )
 
-    def _empty_text(self, group: GroupListed | None, detail: GroupDetail | None) -> str:
+    def _empty_text(self, group: GroupListing | None, detail: GroupDetail | None) -> str:
         """Return the message to show when the active tab has no rows."""
         if group is None:
             if not self.state.groups.is_listed:
                 return "Loading consumer groups…"
-            if why_no_groups(self.state.snapshot) is not None:
+            if no_groups_reason(self.state.snapshot) is not None:
                 return no_groups_hint(self.state.key("problems"))
             return f"Group {safe(self.subject)} does not exist, or you are not authorized to describe it."
         is_replay = self.state.player is not None
@@ -133,11 +137,11 @@ class GroupView(TabbedView):
             )
         return "No committed offsets." if detail.parts is not None else "The offsets could not be read."
 
-    def wanted_groups(self) -> Wanted:
+    def wanted_groups(self) -> GroupInterest:
         """Return a request to poll the group list and this group."""
-        return Wanted(has_list=True, groups=frozenset({self.subject}))
+        return GroupInterest(has_list=True, groups=frozenset({self.subject}))
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus failures to read consumer groups."""
         return (*super().faults(), *self.state.groups.faults)
 
@@ -155,17 +159,17 @@ class GroupView(TabbedView):
             offered.add("export")
         return frozenset(offered)
 
-    def history_location(self) -> Place | None:
+    def history_location(self) -> Location | None:
         """Return the location of the group's history."""
-        return Place(ScreenName.GROUP_HISTORY, self.subject)
+        return Location(ScreenName.GROUP_HISTORY, self.subject)
 
     def current_selection(self) -> Selection:
         """Return the group as the selection, with the partition under the cursor if there is one."""
         key = self.table.cursor_key
         if not isinstance(key, tuple):
-            return Selection(thing=GroupHere(self.subject))
+            return Selection(thing=SelectedGroup(self.subject))
         topic, index = key
-        return Selection((topic,), {topic: (index,)}, thing=GroupHere(self.subject))
+        return Selection((topic,), {topic: (index,)}, thing=SelectedGroup(self.subject))
 
     def run_command(self, name: str) -> None:
         """Handle tab switching, and export the group's offsets to a CSV file for `export`."""
@@ -181,14 +185,14 @@ class GroupView(TabbedView):
         """Navigate to the topic of the selected partition."""
         event.stop()
         if isinstance(event.key, tuple):
-            self.post_message(Go(Place(ScreenName.TOPIC, event.key[0])))
+            self.post_message(Navigate(Location(ScreenName.TOPIC, event.key[0])))
 
     def current_topic(self) -> str | None:
         """Return the topic of the selected partition, or None if no partition is selected."""
         key = self.table.cursor_key
         return key[0] if isinstance(key, tuple) else None
 
-    def location_for_command(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Location | None:
         """Return the selected partition's records from the committed offset for `tail-here`, or else None."""
         if command != "tail-here":
             return None
@@ -198,14 +202,14 @@ class GroupView(TabbedView):
         if part is None:
             return None
         start = "" if part.committed is None else f"+{part.committed}"
-        return Place(ScreenName.TAIL, part.topic, f"partition={part.index}", start)
+        return Location(ScreenName.TAIL, part.topic, f"partition={part.index}", start)
 
 
-def export_offsets(group: str, parts: Iterable[GroupPart], now: float) -> str:
+def export_offsets(group: str, parts: Iterable[GroupPartition], now: float) -> str:
     """Write a group's committed offsets to a CSV file in the current directory, and return a result message.
 
     Both ktui's offset reset and Kafka's own tool can read the file. An existing file is never overwritten.
     """
     offsets = {(part.topic, part.index): part.committed for part in parts if part.committed is not None}
-    stem, text = file_stem(group, now), offsets_text({group: offsets})
-    return write_new(stem, {"csv": (text,)}, f"{counted(len(offsets), 'offset')} in ")
+    stem, text = file_stem(group, now), format_offsets_csv({group: offsets})
+    return write_new_files(stem, {"csv": (text,)}, f"{counted(len(offsets), 'offset')} in ")

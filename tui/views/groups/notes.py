@@ -6,30 +6,30 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.topics import TopicMap, TopicSettings
-from ktui.adapters.groups.model import GroupDetail, GroupPart, LagStatus
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.cells.lag_cells import STATUS_TONE
 from ktui.tui.text.formats import age, counted, number
 from ktui.tui.text.sanitise import safe
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
-NAMED: Final = 3
-KeptFor = Callable[[str], float | None]
+MAX_LISTED_PARTITIONS: Final = 3
+RetentionLookup = Callable[[str], float | None]
 """A function that returns a topic's retention time in seconds, or None if it is unknown or not time-based."""
 
 
-def kept_in(topics: TopicMap) -> KeptFor:
+def retention_lookup(topics: TopicMap) -> RetentionLookup:
     """Return a function that looks up a topic's retention time in the configs of `topics`."""
 
     def lookup(name: str) -> float | None:
         """Return a topic's retention time in seconds, or None if it is unknown or unlimited."""
         topic = topics.get(name)
-        return None if topic is None else kept_s(topic.settings)
+        return None if topic is None else retention_seconds(topic.settings)
 
     return lookup
 
 
-def kept_s(settings: TopicSettings) -> float | None:
+def retention_seconds(settings: TopicSettings) -> float | None:
     """Return a topic's retention time in seconds, or None if it is unknown or records are not deleted by age.
 
     A `retention.ms` of -1 means that records are kept forever.
@@ -41,7 +41,9 @@ def kept_s(settings: TopicSettings) -> float | None:
     )
 
 
-def notes(parts: Sequence[GroupPart], kept_for: KeptFor = lambda topic: None) -> Iterator[Line]:
+def offset_warnings(
+    parts: Sequence[GroupPartition], kept_for: RetentionLookup = lambda topic: None
+) -> Iterator[Line]:
     """Yield a line for each kind of offset problem, such as lost records or a blocking transaction."""
     lost = [part for part in parts if part.lost]
     if lost:
@@ -79,7 +81,7 @@ def notes(parts: Sequence[GroupPart], kept_for: KeptFor = lambda topic: None) ->
         )
 
 
-def next_step(detail: GroupDetail, keymap: Mapping[str, str] | None) -> Iterator[Line]:
+def lag_advice(detail: GroupDetail, keymap: Mapping[str, str] | None) -> Iterator[Line]:
     """Yield a line that says why a group is not keeping up and what to do, or nothing for other statuses.
 
     The advice is omitted if `keymap` is None, as it is in a replay.
@@ -97,17 +99,17 @@ def next_step(detail: GroupDetail, keymap: Mapping[str, str] | None) -> Iterator
             action = f"press {diagnose_key} for advice."
         case _:
             return
-    advice = () if keymap is None else (Run(f"Next: {action}", Tone.NORMAL),)
-    yield (Run(f"{problem}  ", STATUS_TONE[detail.status]), *advice)
+    advice = () if keymap is None else (TextRun(f"Next: {action}", Tone.NORMAL),)
+    yield (TextRun(f"{problem}  ", STATUS_TONE[detail.status]), *advice)
 
 
 def _warning_line(message: str, tone: Tone) -> Line:
     """Return a message as a line that starts with the warning symbol."""
-    return (Run(f"▲ {message}", tone),)
+    return (TextRun(f"▲ {message}", tone),)
 
 
-def _format_partition_list(parts: Sequence[GroupPart]) -> str:
+def _format_partition_list(parts: Sequence[GroupPartition]) -> str:
     """Format a shortened list of partitions, such as `orders-0, orders-1, orders-2 and 4 more`."""
-    names = ", ".join(f"{safe(part.topic)}-{part.index}" for part in parts[:NAMED])
-    more = len(parts) - NAMED
+    names = ", ".join(f"{safe(part.topic)}-{part.index}" for part in parts[:MAX_LISTED_PARTITIONS])
+    more = len(parts) - MAX_LISTED_PARTITIONS
     return f"{names} and {number(more)} more" if more > 0 else names

@@ -9,21 +9,21 @@ from collections.abc import Callable, Hashable, Sequence
 from math import inf
 from typing import Final
 
-from ktui.adapters.acls.model import exact
+from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.common.steps import sorted_in_steps
-from ktui.adapters.groups.model import GroupDetail, GroupListed, LagStatus
-from ktui.adapters.groups.view import GroupsView
-from ktui.tui.cells.group_cells import members_cell, state_cell, state_of, type_word
+from ktui.adapters.groups.model import GroupDetail, GroupListing, LagStatus
+from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.tui.cells.group_cells import group_state, group_type_label, members_cell, state_cell
 from ktui.tui.cells.lag_cells import (
     NO_MEMBERS,
     READING,
-    behind_cell,
     catch_up_cell,
     is_late,
     lag_cell,
+    lag_history_cell,
     pace_cells,
-    past_cell,
     status_cell,
+    time_lag_cell,
     trend_cell,
 )
 from ktui.tui.cells.rates import SparkWidths
@@ -31,7 +31,7 @@ from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 
 def columns(spark_width: int) -> tuple[ColumnSpec, ...]:
@@ -56,17 +56,17 @@ SPARKS: Final = SparkWidths(10, 12, 24)
 COLUMNS: Final = columns(SPARKS.narrow)
 SORTS: Final = ("behind", "lag", "trend", "name", "state", "type")
 GREATEST_FIRST: Final = frozenset({"behind", "lag", "trend"})
-ASKED: Final = 200
+MAX_PREFETCHED_GROUPS: Final = 200
 """The largest list for which all unloaded groups are requested at once. Longer lists load only visible groups."""
-SLICE: Final = 2_000
-STALE_SIGN: Final = Run("▲", Tone.WARN)
+GROUPS_PER_STEP: Final = 2_000
+STALE_SYMBOL: Final = TextRun("▲", Tone.WARN)
 
 
 class GroupRows:
     """The row model of the group list. Rows are built on demand and keyed by group name."""
 
     def __init__(
-        self, groups: Sequence[GroupListed], view: GroupsView, spark_width: int = SPARKS.narrow
+        self, groups: Sequence[GroupListing], view: GroupsSnapshot, spark_width: int = SPARKS.narrow
     ) -> None:
         self.groups = groups
         self._snapshot = view
@@ -86,48 +86,48 @@ class GroupRows:
             self._index_by_name = {group.name: row for row, group in enumerate(self.groups)}
         return self._index_by_name.get(key) if isinstance(key, str) else None
 
-    def over(self, view: GroupsView, spark_width: int) -> GroupRows:
+    def over(self, view: GroupsSnapshot, spark_width: int) -> GroupRows:
         """Return a model with the same groups in the same order, but with details from a newer snapshot."""
         rows = GroupRows(self.groups, view, spark_width)
         rows._index_by_name = self._index_by_name
         return rows
 
 
-def group_row(group: GroupListed, detail: GroupDetail | None, view: GroupsView, spark_width: int) -> Row:
+def group_row(group: GroupListing, detail: GroupDetail | None, view: GroupsSnapshot, spark_width: int) -> Row:
     """Return the table row for a group. `detail` is None until the group has been polled."""
     is_stale = view.is_stale(group)
     lag = None if detail is None or not detail.parts else detail.lag
     cells = (
-        Run(safe(exact(group.name)), Tone.MUTED if is_stale else Tone.NORMAL),
-        Run("unknown", Tone.WARN) if is_stale else reading_cell(group, detail),
-        behind_cell(detail),
+        TextRun(safe(quote_if_padded(group.name)), Tone.MUTED if is_stale else Tone.NORMAL),
+        TextRun("unknown", Tone.WARN) if is_stale else group_status_cell(group, detail),
+        time_lag_cell(detail),
         lag_cell(detail),
         trend_cell(None if detail is None else detail.trend, lag),
-        past_cell(() if detail is None else detail.past, spark_width),
+        lag_history_cell(() if detail is None else detail.past, spark_width),
         *pace_cells(detail),
         catch_up_cell(detail if detail is not None and is_late(detail) else None),
         members_cell(detail),
-        Run(type_word(group), Tone.MUTED),
-        Run(str(group.coordinator), Tone.WARN if is_stale else Tone.MUTED),
+        TextRun(group_type_label(group), Tone.MUTED),
+        TextRun(str(group.coordinator), Tone.WARN if is_stale else Tone.MUTED),
     )
-    return Row(group.name, cells, sign=STALE_SIGN if is_stale else "")
+    return Row(group.name, cells, sign=STALE_SYMBOL if is_stale else "")
 
 
-def reading_cell(group: GroupListed, detail: GroupDetail | None) -> Run:
+def group_status_cell(group: GroupListing, detail: GroupDetail | None) -> TextRun:
     """Return a group's STATE cell, which shows whether it is keeping up.
 
     Kafka's own group state is shown instead during a rebalance, and when there is no lag status to report.
     """
-    state = state_cell(state_of(group, detail))
+    state = state_cell(group_state(group, detail))
     if state.tone is not Tone.MUTED or detail is None or not detail.parts:
         return state
     if all(part.committed is None for part in detail.parts):
-        return state if detail.is_partial else Run("no commits", Tone.MUTED)
+        return state if detail.is_partial else TextRun("no commits", Tone.MUTED)
     status = status_cell(detail)
     return state if status.text in ("", READING, NO_MEMBERS) else status
 
 
-def measure(detail: GroupDetail, column: str) -> tuple[float, float] | None:
+def group_sort_value(detail: GroupDetail, column: str) -> tuple[float, float] | None:
     """Return a group's sort value for the trend, lag or time lag column, or None if it is unknown.
 
     Unconsumed records of unknown age rank highest in time lag, because they may be older than all others.
@@ -143,43 +143,43 @@ def measure(detail: GroupDetail, column: str) -> tuple[float, float] | None:
 
 
 def _sort_by_numeric_column(
-    groups: Sequence[GroupListed], snapshot: GroupsView, column: str, *, is_reversed: bool
-) -> Steps[Sequence[GroupListed]]:
+    groups: Sequence[GroupListing], snapshot: GroupsSnapshot, column: str, *, is_reversed: bool
+) -> Steps[Sequence[GroupListing]]:
     """Sort groups incrementally by a numeric column, highest first unless reversed.
 
     The sort is stable, and groups with an unknown value always come last.
     """
-    known: list[GroupListed] = []
-    unknown: list[GroupListed] = []
+    known: list[GroupListing] = []
+    unknown: list[GroupListing] = []
 
-    def sort_value(group: GroupListed) -> tuple[float, float] | None:
+    def sort_value(group: GroupListing) -> tuple[float, float] | None:
         """Return a group's sort value, or None if it is unknown."""
         detail = snapshot.details.get(group.name)
-        return None if detail is None else measure(detail, column)
+        return None if detail is None else group_sort_value(detail, column)
 
-    for start in range(0, len(groups), SLICE):
-        for group in groups[start : start + SLICE]:
+    for start in range(0, len(groups), GROUPS_PER_STEP):
+        for group in groups[start : start + GROUPS_PER_STEP]:
             (unknown if sort_value(group) is None else known).append(group)
         yield
     ordered = yield from sorted_in_steps(known, sort_value, is_reversed=not is_reversed)
     return ordered + unknown
 
 
-def kept(
-    view: GroupsView, matches: Callable[[str], bool], column: str, *, is_reversed: bool
-) -> Steps[Sequence[GroupListed]]:
+def filter_and_sort_groups(
+    view: GroupsSnapshot, matches: Callable[[str], bool], column: str, *, is_reversed: bool
+) -> Steps[Sequence[GroupListing]]:
     """Select the groups whose name matches and sort them by a column, yielding to the event loop."""
-    groups: list[GroupListed] = []
-    for start in range(0, len(view.listed), SLICE):
-        groups += [group for group in view.listed[start : start + SLICE] if matches(group.name)]
+    groups: list[GroupListing] = []
+    for start in range(0, len(view.listed), GROUPS_PER_STEP):
+        groups += [group for group in view.listed[start : start + GROUPS_PER_STEP] if matches(group.name)]
         yield
     if column in GREATEST_FIRST:
         return (yield from _sort_by_numeric_column(groups, view, column, is_reversed=is_reversed))
     if column != "name":
-        by_label: dict[str, list[GroupListed]] = {}
-        for start in range(0, len(groups), SLICE):
-            for group in groups[start : start + SLICE]:
-                label = (group.state or UNKNOWN) if column == "state" else type_word(group)
+        by_label: dict[str, list[GroupListing]] = {}
+        for start in range(0, len(groups), GROUPS_PER_STEP):
+            for group in groups[start : start + GROUPS_PER_STEP]:
+                label = (group.state or UNKNOWN) if column == "state" else group_type_label(group)
                 by_label.setdefault(label, []).append(group)
             yield
         groups = [group for label in sorted(by_label) for group in by_label[label]]

@@ -7,25 +7,25 @@ from typing import ClassVar
 
 from textual import on
 
-from ktui.adapters.cluster.model import Fault
-from ktui.adapters.groups.view import EMPTY_GROUPS, Wanted
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.groups.view import EMPTY_GROUPS, GroupInterest
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.groups import GroupHere
+from ktui.tui.kinds.groups import SelectedGroup
 from ktui.tui.lists.kept_order import RESORT_S
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import number
-from ktui.tui.text.internal_topics import no_groups_hint, why_no_groups
+from ktui.tui.text.internal_topics import no_groups_hint, no_groups_reason
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.groups import rows
-from ktui.tui.views.groups.details import GroupLook, group_lines
-from ktui.tui.views.groups.notes import kept_in
+from ktui.tui.views.groups.details import GroupDetailOptions, group_lines
+from ktui.tui.views.groups.notes import retention_lookup
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Go, OthersInSight
+from ktui.tui.views.messages import Navigate, OthersInSight
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 
 class GroupListView(DetailedTableView):
@@ -88,7 +88,9 @@ class GroupListView(DetailedTableView):
         cache_key = (id(snapshot.listed), self.sort, self.name_filter.text, loaded_count)
         is_expired = is_numeric and now - self._ordered_at >= RESORT_S
         if cache_key != self._cache_key or is_expired:
-            groups = yield from rows.kept(snapshot, self.name_filter.matches, column, is_reversed=is_reversed)
+            groups = yield from rows.filter_and_sort_groups(
+                snapshot, self.name_filter.matches, column, is_reversed=is_reversed
+            )
             self._cache_key, self._cached_rows, self._ordered_at = (
                 cache_key,
                 rows.GroupRows(groups, snapshot),
@@ -119,17 +121,19 @@ class GroupListView(DetailedTableView):
         settings = self.state.settings
         glyphs = self.state.glyphs
         keymap = settings.keymap if self.state.player is None else None
-        options = GroupLook(self.state.times, kept_in(self.state.snapshot.topics), keymap, glyphs)
+        options = GroupDetailOptions(
+            self.state.times, retention_lookup(self.state.snapshot.topics), keymap, glyphs
+        )
         return group_lines(detail, options, self.size.width, self.detail_height)
 
     def title(self) -> Line:
-        name = Run("Groups", Tone.TITLE)
+        name = TextRun("Groups", Tone.TITLE)
         snapshot = self.state.groups
         if not snapshot.listed and not snapshot.is_listed:
-            return (name, Run("  not loaded yet", Tone.MUTED))
+            return (name, TextRun("  not loaded yet", Tone.MUTED))
         shown = f"  {number(self.table.model.count)} of {number(len(snapshot.listed))}"
-        more = () if snapshot.is_listed else (Run("  loading…", Tone.MUTED),)
-        return (name, Run(shown, Tone.MUTED), *more)
+        more = () if snapshot.is_listed else (TextRun("  loading…", Tone.MUTED),)
+        return (name, TextRun(shown, Tone.MUTED), *more)
 
     def empty_text(self, model: RowModel) -> str:
         snapshot = self.state.groups
@@ -141,49 +145,49 @@ class GroupListView(DetailedTableView):
             return super().empty_text(model)
         if snapshot.stale_coordinators:
             return "No groups found, but some brokers have not reported their groups."
-        if why_no_groups(self.state.snapshot) is not None:
+        if no_groups_reason(self.state.snapshot) is not None:
             return no_groups_hint(self.state.key("problems"))
         return "No consumer groups exist, or you are not authorized to describe any."
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus failures to read consumer groups."""
         return (*super().faults(), *self.state.groups.faults)
 
-    def wanted_groups(self) -> Wanted:
+    def wanted_groups(self) -> GroupInterest:
         """Return the groups to poll: the visible ones, plus those with unknown time lag in a short list sorted
         by lag.
         """
         model = self.table.model
         if not isinstance(model, rows.GroupRows):
-            return Wanted(has_list=True)
+            return GroupInterest(has_list=True)
         names = {model.groups[row].name for row in self.table.visible_rows}
-        if self.sort[0] in self.GREATEST_FIRST and model.count <= rows.ASKED:
+        if self.sort[0] in self.GREATEST_FIRST and model.count <= rows.MAX_PREFETCHED_GROUPS:
             details = self.state.groups.details
             names |= {
                 group.name
                 for group in model.groups
                 if group.name not in details or details[group.name].behind_s is None
             }
-        return Wanted(has_list=True, groups=frozenset(names))
+        return GroupInterest(has_list=True, groups=frozenset(names))
 
     def offered_commands(self) -> frozenset[str]:
         """Return the table commands, plus the commands for the selected group."""
         row_commands = {"open", "why-here", "reset-offsets", "delete", "delete-group"}
         return super().offered_commands() | (row_commands if self.table.cursor_key is not None else set())
 
-    def history_location(self) -> Place | None:
+    def history_location(self) -> Location | None:
         """Return the location of the selected group's history, or None in a replay or without a selection."""
         key = self.table.cursor_key
         is_live = self.state.player is None
-        return Place(ScreenName.GROUP_HISTORY, key) if is_live and isinstance(key, str) else None
+        return Location(ScreenName.GROUP_HISTORY, key) if is_live and isinstance(key, str) else None
 
     def current_selection(self) -> Selection:
         """Return the group under the cursor as the selection."""
         key = self.table.cursor_key
-        return Selection(thing=GroupHere(key) if isinstance(key, str) else None)
+        return Selection(thing=SelectedGroup(key) if isinstance(key, str) else None)
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
         """Navigate to the selected group."""
         event.stop()
-        self.post_message(Go(Place(ScreenName.GROUP, str(event.key))))
+        self.post_message(Navigate(Location(ScreenName.GROUP, str(event.key))))

@@ -9,17 +9,17 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
-from ktui.tui.actions.command_kinds import NOTHING
+from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.tui.actions.command_kinds import NO_ARGUMENT
 from ktui.tui.actions.commands import BY_NAME, COMMANDS, TABLE_KEYS, Command, HelpGroup, how_to_run
-from ktui.tui.actions.permissions import SEEING, changing
-from ktui.tui.text.rates_help import rates_lines
+from ktui.tui.actions.permissions import READ_ACCESS, documented_changes
+from ktui.tui.text.rates_help import throughput_help_lines
 from ktui.tui.views.help_page import HelpPage
 from ktui.widgets.bars.status_line import StatusLine
-from ktui.widgets.forms.dialog import ClosesOnce
+from ktui.widgets.forms.dialog import SafeModalScreen
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
-from ktui.widgets.text.cells import Line, Run, Tone, line
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 from ktui.widgets.text.fitting import cell_width, fit, wrap_line
 
 TAIL_FILTERS: Final = (
@@ -35,7 +35,7 @@ TAIL_FILTERS: Final = (
     ("!TERM and or ( )", "negate, combine and group terms; a space means and"),
 )
 
-SIGNS: Final = (
+SYMBOL_LEGEND: Final = (
     ("1 2✕ 3!", "assigned replicas: 2 is down, 3 is up but out of sync"),
     ("◆", "the active controller"),
     ("✕ ▲ ▼", "a broker that is missing, fenced or shutting down"),
@@ -48,7 +48,7 @@ SIGNS: Final = (
     ("denied", "your principal is not authorized to read this value"),
     ("live", "data is current (at most two refresh intervals old); older data shows its age"),
 )
-WORD: Final = 16
+TERM_WIDTH: Final = 16
 _GROUP_HELP: Final = (
     "LAG is the end offset minus the committed offset: records that are not yet consumed or not yet committed. "
     "Records that were deleted before the group consumed them count as lost, not as lag. For a share group, the "
@@ -82,7 +82,7 @@ _PARAGRAPH_WIDTH: Final = 74
 _PERMISSION_WIDTH: Final = 27
 
 
-class HelpScreen(ClosesOnce[None]):
+class HelpScreen(SafeModalScreen[None]):
     """A scrollable help page that lists all keys, starting with those of the current view."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -94,8 +94,10 @@ class HelpScreen(ClosesOnce[None]):
         super().__init__()
         self._title = StatusLine(
             (
-                StatusSegment((Run("Help", Tone.TITLE), Run(f"  {here}", Tone.MUTED))),
-                StatusSegment((Run("ctrl+p searches commands  esc closes", Tone.MUTED),), grow_right=True),
+                StatusSegment((TextRun("Help", Tone.TITLE), TextRun(f"  {here}", Tone.MUTED))),
+                StatusSegment(
+                    (TextRun("ctrl+p searches commands  esc closes", Tone.MUTED),), grow_right=True
+                ),
             ),
             classes="title",
         )
@@ -117,7 +119,7 @@ class HelpScreen(ClosesOnce[None]):
 def help_lines(
     offered: Collection[str],
     keymap: Mapping[str, str],
-    rates: RatesView = EMPTY_VIEW,
+    rates: RatesSnapshot = EMPTY_RATES,
     *,
     is_replay: bool = False,
     page: HelpPage | None = None,
@@ -127,7 +129,7 @@ def help_lines(
     Commands that are not in `offered` are greyed out.
     """
     screen_help = () if page is None else (*screen_lines(page, offered, keymap), ())
-    shown = (*screen_help, *_reference_lines(offered, keymap, is_replay), (), *rates_lines(rates))
+    shown = (*screen_help, *_reference_lines(offered, keymap, is_replay), (), *throughput_help_lines(rates))
     return shown if is_replay else (*shown, (), *groups_lines(), (), *permissions_lines())
 
 
@@ -137,18 +139,18 @@ def _reference_lines(offered: Collection[str], keymap: Mapping[str, str], is_rep
         commands = [c for c in COMMANDS if c.group is group and c.in_replay in (None, is_replay)]
         if not commands or (is_replay and group is HelpGroup.CHANGING):
             continue
-        yield (Run(group.value, Tone.TITLE),)
+        yield (TextRun(group.value, Tone.TITLE),)
         for command in commands:
             yield from _command_lines(command, command.name in offered, keymap)
         if group is HelpGroup.MOVING:
             for keys, meaning in TABLE_KEYS:
                 yield from _legend_lines(keys, meaning)
         yield ()
-    yield (Run("Record filters", Tone.TITLE),)
+    yield (TextRun("Record filters", Tone.TITLE),)
     yield from (_filter_syntax_line(text, meaning) for text, meaning in TAIL_FILTERS)
     yield ()
-    yield (Run("Symbols", Tone.TITLE),)
-    for symbol, meaning in SIGNS:
+    yield (TextRun("Symbols", Tone.TITLE),)
+    for symbol, meaning in SYMBOL_LEGEND:
         yield from _legend_lines(symbol, meaning)
 
 
@@ -156,7 +158,7 @@ def _command_lines(command: Command, is_available: bool, keymap: Mapping[str, st
     """Yield a command's key, name and help text, greyed out if the command is not available."""
     usage = (
         command.display_name
-        if command.argument is NOTHING
+        if command.argument is NO_ARGUMENT
         else f"{command.display_name} {command.argument.value}"
     )
     invocation = how_to_run(command, keymap)
@@ -164,41 +166,49 @@ def _command_lines(command: Command, is_available: bool, keymap: Mapping[str, st
         "" if invocation == command.display_name else invocation,
         Tone.NORMAL if is_available else Tone.MUTED,
     )
-    start = (Run(f"  {key:<6}", Tone.KEY if is_available else Tone.MUTED), Run(f" {usage:<24} ", tone))
-    return _wrap_with_hanging_indent(start, Run(command.help, tone))
+    start = (
+        TextRun(f"  {key:<6}", Tone.KEY if is_available else Tone.MUTED),
+        TextRun(f" {usage:<24} ", tone),
+    )
+    return _wrap_with_hanging_indent(start, TextRun(command.help, tone))
 
 
-def _wrap_with_hanging_indent(start: Line, text: Run) -> Iterator[Line]:
+def _wrap_with_hanging_indent(start: Line, text: TextRun) -> Iterator[Line]:
     """Yield `start` followed by `text`, with continuation lines indented to the width of `start`."""
     indent = cell_width(start)
     for number, piece in enumerate(wrap_line((text,), _LINE_WIDTH - indent)):
-        yield (*((Run(" " * indent),) if number else start), *piece)
+        yield (*((TextRun(" " * indent),) if number else start), *piece)
 
 
 def _filter_syntax_line(text: str, meaning: str) -> Line:
     """Return a help line with a filter expression and its meaning."""
-    return (Run(f"  {fit(text, 21)}", Tone.KEY), Run(meaning))
+    return (TextRun(f"  {fit(text, 21)}", Tone.KEY), TextRun(meaning))
 
 
 def _legend_lines(symbol: str, meaning: str) -> Iterator[Line]:
     """Yield a symbol or key with its wrapped meaning."""
-    return _wrap_with_hanging_indent((Run(f"  {fit(symbol, 13)}", Tone.KEY),), Run(meaning))
+    return _wrap_with_hanging_indent((TextRun(f"  {fit(symbol, 13)}", Tone.KEY),), TextRun(meaning))
 
 
 # Help for the current screen
 def screen_lines(page: HelpPage, offered: Collection[str], keymap: Mapping[str, str]) -> Iterator[Line]:
     """Yield the screen's purpose, the keys that work on it now, and then its legend."""
-    yield (Run(page.answers, Tone.TITLE),)
+    yield (TextRun(page.answers, Tone.TITLE),)
     for name, purpose in page.next:
         if name in offered:
-            yield (Run(f"  {fit(how_to_run(BY_NAME[name], keymap), WORD)} ", Tone.KEY), Run(purpose))
+            yield (
+                TextRun(f"  {fit(how_to_run(BY_NAME[name], keymap), TERM_WIDTH)} ", Tone.KEY),
+                TextRun(purpose),
+            )
     for key, purpose in (*_other_keys(page, offered, keymap), _PALETTE_KEY):
-        yield from _wrap_with_hanging_indent((Run(f"  {fit(key, WORD)} ", Tone.KEY),), Run(purpose))
+        yield from _wrap_with_hanging_indent(
+            (TextRun(f"  {fit(key, TERM_WIDTH)} ", Tone.KEY),), TextRun(purpose)
+        )
     if page.words:
         yield ()
-        yield (Run("Legend", Tone.TITLE),)
+        yield (TextRun("Legend", Tone.TITLE),)
     for term, meaning in page.words:
-        yield (Run(f"  {fit(term, WORD)} ", Tone.ACCENT), Run(meaning))
+        yield (TextRun(f"  {fit(term, TERM_WIDTH)} ", Tone.ACCENT), TextRun(meaning))
 
 
 def _other_keys(
@@ -219,10 +229,10 @@ def _other_keys(
 # Help on consumer groups
 def groups_lines() -> Iterator[Line]:
     """Yield the help section that explains consumer lag and the group statuses."""
-    yield (Run("Consumer groups", Tone.TITLE),)
+    yield (TextRun("Consumer groups", Tone.TITLE),)
     for paragraph in _GROUP_HELP:
         for piece in wrap_line(line(paragraph), _PARAGRAPH_WIDTH):
-            yield (Run("  "), *piece)
+            yield (TextRun("  "), *piece)
 
 
 # Help on required permissions
@@ -231,19 +241,19 @@ def permissions_lines(*, with_changes: bool = True) -> Iterator[Line]:
 
     Each entry is labelled with its first permission. Consecutive identical labels are shown once.
     """
-    yield (Run("Required permissions", Tone.TITLE),)
+    yield (TextRun("Required permissions", Tone.TITLE),)
     previous = ""
     for permission, meaning in (*_read_permissions(), *(_change_permissions() if with_changes else ())):
         yield from _wrap_with_hanging_indent(
-            (Run(f"  {fit(permission if permission != previous else '', _PERMISSION_WIDTH)}", Tone.KEY),),
-            Run(meaning),
+            (TextRun(f"  {fit(permission if permission != previous else '', _PERMISSION_WIDTH)}", Tone.KEY),),
+            TextRun(meaning),
         )
         previous = permission
 
 
 def _read_permissions() -> Iterator[tuple[str, str]]:
     """Yield the main permission and a description for each kind of data that needs a permission to be read."""
-    for use in SEEING:
+    for use in READ_ACCESS:
         if use.needs:
             more = [f"and {grant.text}" for grant in use.needs[1:]]
             more += [f"or {use.instead.text}"] if use.instead is not None else []
@@ -252,7 +262,7 @@ def _read_permissions() -> Iterator[tuple[str, str]]:
 
 def _change_permissions() -> Iterator[tuple[str, str]]:
     """Yield the main permission and a description for each change that needs a permission."""
-    for use in filter(lambda change: change.rights, changing()):
+    for use in filter(lambda change: change.rights, documented_changes()):
         # Describe is already listed with the read permissions.
         first, *others = (grant for grant in use.rights if grant.operation is not AclOperation.DESCRIBE)
         permission, _, alternative = first.text.partition(", ")

@@ -16,24 +16,24 @@ from textual.widget import Widget
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.describe_quorum import describe_quorum
-from ktui.adapters.cluster.model import ClusterSnapshot, Fault, Quorum
+from ktui.adapters.cluster.model import ClusterSnapshot, Quorum, ReadFailure
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.stopping.ask import LOOK_AGAIN_S, TOO_OLD_S, StopCheck, unconfirmed
-from ktui.adapters.stopping.judge import as_one, judge
-from ktui.adapters.stopping.model import Judgement, Verdict
-from ktui.adapters.stopping.probes import Probes
-from ktui.adapters.stopping.watched import leaders_away
+from ktui.adapters.stopping.ask import MAX_CHECK_AGE_S, RECHECK_DELAY_S, StopCheck, as_unconfirmed
+from ktui.adapters.stopping.judge import assess_stop, combine_verdicts
+from ktui.adapters.stopping.model import StopAssessment, StopVerdict
+from ktui.adapters.stopping.probes import StopProbes
+from ktui.adapters.stopping.watched import count_displaced_leaders
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.views.fresh_reader import FreshReader
+from ktui.tui.views.fresh_reader import PeriodicReader
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
-PICTURE_S: Final = 1.0
-QUORUM_S: Final = 2.0
-RESTS: Final = 2.0
+SNAPSHOT_PERIOD_S: Final = 1.0
+QUORUM_TIMEOUT_S: Final = 2.0
+DURATION_FACTOR: Final = 2.0
 """The minimum period of the broker queries, as a multiple of their duration.
 
 Every broker returns all of its topics, so slow queries are repeated less often.
@@ -42,17 +42,17 @@ _FAILURE_NAME: Final = "safe-to-stop check"
 
 
 @frozen
-class Verdicts:
+class StopVerdicts:
     """The safe-to-stop verdicts for each node on its own, and for the marked nodes together."""
 
-    each: Judgement
-    together: Verdict | None = None
+    each: StopAssessment
+    together: StopVerdict | None = None
     marks: frozenset[int] = frozenset()
     """The IDs of the nodes that `together` applies to."""
 
 
 @frozen
-class Looked:
+class StopPollResult:
     """The safe-to-stop verdicts, with the snapshot that they were computed from.
 
     A "yes" is valid only once the brokers have confirmed it, as `is_sure` and `is_sure_together` indicate.
@@ -60,13 +60,13 @@ class Looked:
 
     snapshot: ClusterSnapshot
     leaders_away: Mapping[int, int]
-    verdicts: Verdicts
+    verdicts: StopVerdicts
     is_sure: bool = False
     is_sure_together: bool = False
 
 
 @method_aliases(begin="reset", keep_fresh="refresh_if_due", mark="set_marked_nodes")
-class Looks:
+class StopVerdictPoller:
     """A poller that combines quick safe-to-stop verdicts from the snapshot with verdicts confirmed by the brokers.
 
     It sends requests only while its owner keeps refreshing it.
@@ -79,12 +79,12 @@ class Looks:
         self._evaluated_for: tuple[ClusterSnapshot, frozenset[int]] | None = None
         """The snapshot and marks that were last evaluated, so that a large cluster is re-evaluated only on change."""
         self._checks: dict[frozenset[int] | None, StopCheck] = {}
-        self._probes: Probes | None = None
-        self._snapshot_reader: FreshReader[Looked] = FreshReader(
-            state, owner, changed, self._evaluate_current_snapshot, period_s=PICTURE_S
+        self._probes: StopProbes | None = None
+        self._snapshot_reader: PeriodicReader[StopPollResult] = PeriodicReader(
+            state, owner, changed, self._evaluate_current_snapshot, period_s=SNAPSHOT_PERIOD_S
         )
-        self._broker_reader: FreshReader[Verdicts] = FreshReader(
-            state, owner, changed, self._query_brokers, period_s=LOOK_AGAIN_S, rests=RESTS
+        self._broker_reader: PeriodicReader[StopVerdicts] = PeriodicReader(
+            state, owner, changed, self._query_brokers, period_s=RECHECK_DELAY_S, rests=DURATION_FACTOR
         )
 
     def reset(self) -> None:
@@ -111,7 +111,7 @@ class Looks:
         """Return the error of the last broker query or snapshot evaluation, or None if both succeeded."""
         return self._broker_reader.error or self._snapshot_reader.error
 
-    def faults(self) -> tuple[Fault, ...]:
+    def faults(self) -> tuple[ReadFailure, ...]:
         """Return a read failure if the brokers could not be queried.
 
         It is reported even before the first response, because the provisional rows would only say "checking".
@@ -122,40 +122,44 @@ class Looks:
             and self._broker_reader.value is None
             and self._snapshot_reader.value is not None
         ):
-            return (Fault(_FAILURE_NAME, "cluster", str(error), self._began_at),)
+            return (ReadFailure(_FAILURE_NAME, "cluster", str(error), self._began_at),)
         return self._broker_reader.faults(_FAILURE_NAME)
 
     @property
-    def value(self) -> Looked | None:
+    def value(self) -> StopPollResult | None:
         """Return the latest verdicts, or None before the first evaluation.
 
         They are marked as confirmed only if the last broker query succeeded and is recent.
         """
         result, confirmed = self._snapshot_reader.value, self._broker_reader.value
-        is_stale = (self._broker_reader.age_s() or 0.0) > TOO_OLD_S
+        is_stale = (self._broker_reader.age_s() or 0.0) > MAX_CHECK_AGE_S
         if result is None or confirmed is None or self._broker_reader.error is not None or is_stale:
             return result
         quick = result.verdicts
         each = tuple(
-            surest(verdict, confirmed.each.verdict_for(verdict.id)) for verdict in quick.each.verdicts
+            merge_verdicts(verdict, confirmed.each.verdict_for(verdict.id)) for verdict in quick.each.verdicts
         )
         is_same = quick.marks == confirmed.marks
         together = (
-            surest(quick.together, confirmed.together) if quick.together and is_same else quick.together
+            merge_verdicts(quick.together, confirmed.together)
+            if quick.together and is_same
+            else quick.together
         )
-        verdicts = Verdicts(replace(quick.each, verdicts=each), together, quick.marks)
+        verdicts = StopVerdicts(replace(quick.each, verdicts=each), together, quick.marks)
         return replace(result, verdicts=verdicts, is_sure=True, is_sure_together=is_same)
 
-    async def _evaluate_current_snapshot(self, cluster: Cluster) -> Looked:
+    async def _evaluate_current_snapshot(self, cluster: LiveCluster) -> StopPollResult:
         """Compute provisional verdicts from the current snapshot, or reuse them, and attach a fresh quorum state."""
         snapshot, marks, result = cluster.pictures.snapshot(), self._marks, self._snapshot_reader.value
         inputs = (snapshot, marks)
         if result is None or self._evaluated_for != inputs:
             result = await asyncio.to_thread(_evaluate_snapshot, snapshot, marks)
             self._evaluated_for = inputs
-        return replace(result, snapshot=replace(snapshot, quorum=await quorum_now(cluster, snapshot)))
+        return replace(
+            result, snapshot=replace(snapshot, quorum=await fetch_current_quorum(cluster, snapshot))
+        )
 
-    async def _query_brokers(self, cluster: Cluster) -> Verdicts:
+    async def _query_brokers(self, cluster: LiveCluster) -> StopVerdicts:
         """Poll the brokers once, and return verdicts for each node and for the marked nodes together."""
         combined_nodes, existing = _combined_nodes(self._marks), self._checks
         node_sets = (None, combined_nodes) if combined_nodes else (None,)
@@ -163,14 +167,16 @@ class Looks:
             nodes: existing.get(nodes) or self._create_check(cluster, nodes) for nodes in node_sets
         }
         individual, *together = await asyncio.gather(*(check.check() for check in self._checks.values()))
-        return Verdicts(
-            individual, await asyncio.to_thread(as_one, together[0]) if together else None, combined_nodes
+        return StopVerdicts(
+            individual,
+            await asyncio.to_thread(combine_verdicts, together[0]) if together else None,
+            combined_nodes,
         )
 
-    def _create_check(self, cluster: Cluster, nodes: frozenset[int] | None) -> StopCheck:
+    def _create_check(self, cluster: LiveCluster, nodes: frozenset[int] | None) -> StopCheck:
         """Create a stop check for a set of nodes together, or for each node on its own if `nodes` is None."""
         snapshot, timeout_s = cluster.pictures.snapshot, cluster.target.timeout_s
-        self._probes = self._probes or Probes(cluster.pool, cluster.zookeeper, timeout_s=timeout_s)
+        self._probes = self._probes or StopProbes(cluster.pool, cluster.zookeeper, timeout_s=timeout_s)
         return StopCheck(
             cluster.pool,
             snapshot,
@@ -186,35 +192,37 @@ def _combined_nodes(marks: frozenset[int]) -> frozenset[int]:
     return marks if len(marks) > 1 else frozenset()
 
 
-async def quorum_now(cluster: Cluster, snapshot: ClusterSnapshot) -> Quorum | None:
+async def fetch_current_quorum(cluster: LiveCluster, snapshot: ClusterSnapshot) -> Quorum | None:
     """Fetch the KRaft quorum state, falling back to the snapshot's on error. Return None if there is no quorum.
 
     A controller can restart within seconds, so the snapshot may miss the outage entirely.
     """
     if snapshot.quorum is None:
         return None
-    client = KafkaClient(cluster.pool, timeout_s=QUORUM_S)
+    client = KafkaClient(cluster.pool, timeout_s=QUORUM_TIMEOUT_S)
     try:
         return (await client.on_any_broker(ApiKey.DESCRIBE_QUORUM, describe_quorum)).quorum
     except AdapterError:
         return snapshot.quorum
 
 
-def _evaluate_snapshot(snapshot: ClusterSnapshot, marks: frozenset[int]) -> Looked:
+def _evaluate_snapshot(snapshot: ClusterSnapshot, marks: frozenset[int]) -> StopPollResult:
     """Compute provisional verdicts from a snapshot alone, for each node and for the marked nodes together."""
     combined_nodes = _combined_nodes(marks)
-    together = as_one(judge(snapshot, combined_nodes)) if combined_nodes else None
-    return Looked(
-        snapshot, leaders_away(snapshot.topics), Verdicts(judge(snapshot), together, combined_nodes)
+    together = combine_verdicts(assess_stop(snapshot, combined_nodes)) if combined_nodes else None
+    return StopPollResult(
+        snapshot,
+        count_displaced_leaders(snapshot.topics),
+        StopVerdicts(assess_stop(snapshot), together, combined_nodes),
     )
 
 
-def surest(quick: Verdict, asked: Verdict | None) -> Verdict:
+def merge_verdicts(quick: StopVerdict, asked: StopVerdict | None) -> StopVerdict:
     """Combine the snapshot's verdict `quick` with the brokers' verdict `asked`, preferring the brokers'.
 
     The snapshot's verdict wins if only it forbids the stop. It is returned as unconfirmed if the brokers gave
     no verdict, or if the node has gone down or come back since.
     """
     if asked is None or quick.is_away is not asked.is_away:
-        return unconfirmed(quick)
+        return as_unconfirmed(quick)
     return quick if asked.may_stop and not quick.may_stop else asked

@@ -6,16 +6,16 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain
 
 from ktui.adapters.problems.model import Problem
-from ktui.adapters.stopping.round import Advice, Round, Stage, Turn
-from ktui.tui.problems.words import what
+from ktui.adapters.stopping.round import NodeRestart, RestartAdvice, RestartStage, RollingRestart
+from ktui.tui.problems.words import problem_title
 from ktui.tui.text.formats import age, counted, ids, number
 from ktui.tui.views.detailed_table import heading
-from ktui.tui.views.may_stop.details import said
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.tui.views.may_stop.details import bullet_lines
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
-def round_lines(
-    turns: Round,
+def rolling_restart_lines(
+    turns: RollingRestart,
     problems: Mapping[str, Problem],
     keys: Mapping[str, str],
     now: float,
@@ -26,20 +26,20 @@ def round_lines(
 
     `keys` maps command names to their keys. `harm` describes the impact of stopping the next node.
     """
-    done = len(turns.in_stages(Stage.DONE))
-    total = len(turns.turns) - len(turns.in_stages(Stage.LEFT_OUT))
-    title = (Run("Rolling restart", Tone.TITLE), Run(f"  {done} of {total} done", Tone.MUTED))
-    points = (said(*point, width) for point in _advice_points(turns, problems, keys, now, harm))
+    done = len(turns.in_stages(RestartStage.DONE))
+    total = len(turns.turns) - len(turns.in_stages(RestartStage.LEFT_OUT))
+    title = (TextRun("Rolling restart", Tone.TITLE), TextRun(f"  {done} of {total} done", Tone.MUTED))
+    points = (bullet_lines(*point, width) for point in _advice_points(turns, problems, keys, now, harm))
     return [heading(title, width), *chain.from_iterable(points)]
 
 
 def _advice_points(
-    restart: Round, problems: Mapping[str, Problem], keys: Mapping[str, str], now: float, harm: str
+    restart: RollingRestart, problems: Mapping[str, Problem], keys: Mapping[str, str], now: float, harm: str
 ) -> Iterator[tuple[str, Tone, str]]:
     """Yield the symbol, tone and text of each piece of advice for the current state of a rolling restart."""
     next_turn = restart.next
     match restart.advice:
-        case Advice.TROUBLE:
+        case RestartAdvice.TROUBLE:
             yield (
                 "✕",
                 Tone.BAD,
@@ -51,22 +51,22 @@ def _advice_points(
                 Tone.MUTED,
                 f"To continue anyway, snooze the problem: press {keys['problems']}, then {keys['put-off']}.",
             )
-        case Advice.STOP if next_turn is not None:
+        case RestartAdvice.STOP if next_turn is not None:
             symbol, tone, caveat = ("▲", Tone.WARN, f", but {harm}") if harm else ("●", Tone.GOOD, "")
             yield (
                 symbol,
                 tone,
-                f"Next: {name_of(next_turn)}{caveat}. Stop it manually. {_follow_up_hint(next_turn, keys)}.",
+                f"Next: {node_label(next_turn)}{caveat}. Stop it manually. {_follow_up_hint(next_turn, keys)}.",
             )
-        case Advice.NOT_YET if next_turn is not None:
-            yield "▲", Tone.WARN, f"Wait: {name_of(next_turn)} is next, but it is not safe to stop yet."
-        case Advice.LOOKING:
+        case RestartAdvice.NOT_YET if next_turn is not None:
+            yield "▲", Tone.WARN, f"Wait: {node_label(next_turn)} is next, but it is not safe to stop yet."
+        case RestartAdvice.LOOKING:
             yield "○", Tone.MUTED, "Wait: checking every broker twice, which takes a few seconds."
-        case Advice.DONE:
+        case RestartAdvice.DONE:
             yield "✓", Tone.GOOD, "All nodes have been restarted."
     for turn in restart.waits_for:
         yield "○", Tone.WARN, _describe_wait(turn, keys, now)
-    if len(down := restart.in_stages(Stage.AWAY)) > 1:
+    if len(down := restart.in_stages(RestartStage.AWAY)) > 1:
         yield (
             "✕",
             Tone.BAD,
@@ -74,7 +74,7 @@ def _advice_points(
         )
 
 
-def _follow_up_hint(turn: Turn, keys: Mapping[str, str]) -> str:
+def _follow_up_hint(turn: NodeRestart, keys: Mapping[str, str]) -> str:
     """Return a sentence that says what to expect after stopping a node.
 
     A controller that restarts within two seconds is not detected, so the user may have to skip it manually.
@@ -84,28 +84,28 @@ def _follow_up_hint(turn: Turn, keys: Mapping[str, str]) -> str:
     return "The next step will appear here"
 
 
-def _describe_blocking_problems(restart: Round, problems: Mapping[str, Problem]) -> str:
+def _describe_blocking_problems(restart: RollingRestart, problems: Mapping[str, Problem]) -> str:
     """Name the first problem that the restart does not explain, and count the others."""
-    titles = [what(problem) for key, problem in problems.items() if key in restart.troubles]
+    titles = [problem_title(problem) for key, problem in problems.items() if key in restart.troubles]
     if not titles:
         return "a new problem"
     return titles[0] + (f" and {counted(len(titles) - 1, 'more problem')}" if len(titles) > 1 else "")
 
 
-def name_of(turn: Turn) -> str:
+def node_label(turn: NodeRestart) -> str:
     """Return the role and ID of a turn's node, such as `broker 2` or `controller 101`."""
     return f"{'controller' if turn.node.is_controller else 'broker'} {turn.node.id}"
 
 
-def _describe_wait(turn: Turn, keys: Mapping[str, str], now: float) -> str:
+def _describe_wait(turn: NodeRestart, keys: Mapping[str, str], now: float) -> str:
     """Explain why the restart is waiting for a node: it is down, catching up or has not regained leadership."""
-    node, name = turn.node, name_of(turn).capitalize()
-    if turn.stage is Stage.AWAY and node.is_only_silent:
+    node, name = turn.node, node_label(turn).capitalize()
+    if turn.stage is RestartStage.AWAY and node.is_only_silent:
         return f"{name} is not responding. Do not stop another node until it responds."
-    if turn.stage is Stage.AWAY:
+    if turn.stage is RestartStage.AWAY:
         state = "is down" if turn.since is None else f"has been down for {age(now - turn.since)}"
         return f"{name} {state}. Do not stop another node until it is back."
-    if turn.stage is Stage.LEADERS_AWAY:
+    if turn.stage is RestartStage.LEADERS_AWAY:
         leaders = "its partitions" if node.leaders_away is None else counted(node.leaders_away, "partition")
         return (
             f"{name} is in sync, but has not regained leadership of {leaders}. "

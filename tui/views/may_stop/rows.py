@@ -6,16 +6,16 @@ from collections.abc import Collection, Hashable
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.stopping.model import Answer, ReasonKind, Role, Unseen, Verdict
-from ktui.adapters.stopping.round import Advice, Round, Stage, Turn
-from ktui.adapters.stopping.survey import joined
+from ktui.adapters.stopping.model import MissingEvidence, NodeRole, ReasonKind, StopAnswer, StopVerdict
+from ktui.adapters.stopping.round import NodeRestart, RestartAdvice, RestartStage, RollingRestart
+from ktui.adapters.stopping.survey import merge_partitions
 from ktui.tui.text.formats import age, number
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.stopping_words import harm, partitions
-from ktui.tui.text.words import CONTROLLER_SIGN
-from ktui.tui.views.may_stop.looks import Looked
+from ktui.tui.text.stopping_words import describe_stop_reason, format_affected_partitions
+from ktui.tui.text.words import CONTROLLER_SYMBOL
+from ktui.tui.views.may_stop.looks import StopPollResult
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("node", "NODE", 7),
@@ -28,7 +28,7 @@ COLUMNS: Final = (
     ColumnSpec("leaders", "LEADERS", 9, Align.RIGHT, rank=5),
     ColumnSpec("round", " RESTART", 16),
 )
-ANSWER_TONE: Final = {
+VERDICT_TONES: Final = {
     "yes": Tone.GOOD,
     "yes, but": Tone.WARN,
     "no": Tone.BAD,
@@ -44,7 +44,7 @@ _SHORT_REASONS: Final = {
     ReasonKind.MOVING: "{} being reassigned to it",
     ReasonKind.NO_MAJORITY: "too few controllers would remain",
 }
-_NO_COUNTS: Final = (Run(""),) * 4
+_NO_COUNTS: Final = (TextRun(""),) * 4
 _VERDICT_SYMBOLS: Final = {
     "yes": "●",
     "yes, but": "▲",
@@ -56,7 +56,7 @@ _VERDICT_SYMBOLS: Final = {
 }
 
 
-def answer(verdict: Verdict, *, is_sure: bool, is_held: bool = False) -> str:
+def verdict_label(verdict: StopVerdict, *, is_sure: bool, is_held: bool = False) -> str:
     """Return a short label for a verdict, such as "yes", "no", "wait" or "checking".
 
     A "yes" requires `is_sure`, which means that every broker was polled twice. `is_held` means that the rolling
@@ -64,8 +64,8 @@ def answer(verdict: Verdict, *, is_sure: bool, is_held: bool = False) -> str:
     """
     if verdict.is_away:
         return "down"
-    if any(reason.unseen is not Unseen.CONFIRMATION for reason in verdict.blocks):
-        return "unknown" if verdict.answer is Answer.UNKNOWN else "no"
+    if any(reason.unseen is not MissingEvidence.CONFIRMATION for reason in verdict.blocks):
+        return "unknown" if verdict.answer is StopAnswer.UNKNOWN else "no"
     if is_held:
         return "wait"
     if verdict.blocks or not is_sure:
@@ -73,7 +73,7 @@ def answer(verdict: Verdict, *, is_sure: bool, is_held: bool = False) -> str:
     return "yes, but" if verdict.warnings else "yes"
 
 
-def rows(looked: Looked, turns: Round, now: float, marks: Collection[Hashable]) -> list[Row]:
+def rows(looked: StopPollResult, turns: RollingRestart, now: float, marks: Collection[Hashable]) -> list[Row]:
     """Return a row for each node, in the order of the rolling restart."""
     order = {turn.node.id: index for index, turn in enumerate(turns.in_order)}
     verdicts = looked.verdicts.each.verdicts
@@ -81,7 +81,7 @@ def rows(looked: Looked, turns: Round, now: float, marks: Collection[Hashable]) 
         _node_row(
             verdict,
             looked,
-            answer(verdict, is_sure=looked.is_sure, is_held=turns.should_hold({verdict.id})),
+            verdict_label(verdict, is_sure=looked.is_sure, is_held=turns.should_hold({verdict.id})),
             stage_cell(turns, turns.turns.get(verdict.id), now),
             is_marked=verdict.id in marks,
         )
@@ -89,49 +89,55 @@ def rows(looked: Looked, turns: Round, now: float, marks: Collection[Hashable]) 
     ]
 
 
-def _node_row(verdict: Verdict, result: Looked, label: str, stage: Run, *, is_marked: bool) -> Row:
+def _node_row(
+    verdict: StopVerdict, result: StopPollResult, label: str, stage: TextRun, *, is_marked: bool
+) -> Row:
     """Return a node's row with its verdict, the impact of stopping it and its restart stage."""
-    broker, tone = result.snapshot.broker(verdict.id), ANSWER_TONE[label]
+    broker, tone = result.snapshot.broker(verdict.id), VERDICT_TONES[label]
     cells = (
-        Run(f"{verdict.id} {CONTROLLER_SIGN if verdict.is_active else ''}".rstrip()),
-        Run(safe(broker.rack) if broker is not None and broker.rack else "-", Tone.MUTED),
-        Run(label, tone),
-        Run(in_short(verdict), tone if verdict.blocks else Tone.NORMAL),
-        *(_NO_COUNTS if verdict.role is Role.CONTROLLER else _impact_cells(verdict)),
-        Run(f" {stage.text}", stage.tone),
+        TextRun(f"{verdict.id} {CONTROLLER_SYMBOL if verdict.is_active else ''}".rstrip()),
+        TextRun(safe(broker.rack) if broker is not None and broker.rack else "-", Tone.MUTED),
+        TextRun(label, tone),
+        TextRun(summarize_stop_impact(verdict), tone if verdict.blocks else Tone.NORMAL),
+        *(_NO_COUNTS if verdict.role is NodeRole.CONTROLLER else _impact_cells(verdict)),
+        TextRun(f" {stage.text}", stage.tone),
     )
-    return Row(verdict.id, cells, marked=is_marked, sign=Run(_VERDICT_SYMBOLS[label], tone))
+    return Row(verdict.id, cells, marked=is_marked, sign=TextRun(_VERDICT_SYMBOLS[label], tone))
 
 
-def _impact_cells(verdict: Verdict) -> tuple[Run, ...]:
+def _impact_cells(verdict: StopVerdict) -> tuple[TextRun, ...]:
     """Return the OFFLINE, UNDER MIN ISR, AT MIN ISR and LEADERS cells, with `?` for counts that are unknown."""
-    if any(reason.unseen in (Unseen.TOPICS, Unseen.REPLICAS) for reason in verdict.blocks):
-        return (*(Run("?", Tone.WARN),) * 3, _count_cell(verdict.leaders, Tone.NORMAL))
-    is_known = all(reason.unseen is not Unseen.MINIMUM for reason in (*verdict.blocks, *verdict.warnings))
+    if any(reason.unseen in (MissingEvidence.TOPICS, MissingEvidence.REPLICAS) for reason in verdict.blocks):
+        return (*(TextRun("?", Tone.WARN),) * 3, _count_cell(verdict.leaders, Tone.NORMAL))
+    is_known = all(
+        reason.unseen is not MissingEvidence.MINIMUM for reason in (*verdict.blocks, *verdict.warnings)
+    )
     return (
-        _count_cell(hit(verdict, ReasonKind.OFFLINE), Tone.BAD),
-        _count_cell(hit(verdict, ReasonKind.REFUSES_WRITES), Tone.BAD) if is_known else Run("?", Tone.WARN),
+        _count_cell(count_affected_partitions(verdict, ReasonKind.OFFLINE), Tone.BAD),
+        _count_cell(count_affected_partitions(verdict, ReasonKind.REFUSES_WRITES), Tone.BAD)
+        if is_known
+        else TextRun("?", Tone.WARN),
         _count_cell(verdict.one_from_refusing + verdict.one_from_offline, Tone.NORMAL),
         _count_cell(verdict.leaders, Tone.NORMAL),
     )
 
 
-def _count_cell(value: int, tone: Tone) -> Run:
+def _count_cell(value: int, tone: Tone) -> TextRun:
     """Return a number in the given tone, or muted if it is zero."""
-    return Run(number(value), tone if value else Tone.MUTED)
+    return TextRun(number(value), tone if value else Tone.MUTED)
 
 
-def hit(verdict: Verdict, kind: ReasonKind) -> int:
+def count_affected_partitions(verdict: StopVerdict, kind: ReasonKind) -> int:
     """Return the number of partitions affected by one kind of reason, across both blocking reasons and warnings."""
     return sum(reason.total for reason in (*verdict.blocks, *verdict.warnings) if reason.kind is kind)
 
 
-def in_short(verdict: Verdict) -> str:
+def summarize_stop_impact(verdict: StopVerdict) -> str:
     """Describe the worst effect of stopping a node in one phrase, such as how many partitions would be offline."""
     if verdict.is_away:
         return "it is already down"
     reason = next(iter((*verdict.blocks, *verdict.warnings)), None)
-    if reason is None and verdict.role is Role.CONTROLLER and verdict.controllers_left is not None:
+    if reason is None and verdict.role is NodeRole.CONTROLLER and verdict.controllers_left is not None:
         remaining, voters = verdict.controllers_left
         return f"{remaining} of {voters} controllers would remain"
     if reason is None:
@@ -139,31 +145,37 @@ def in_short(verdict: Verdict) -> str:
     template = _SHORT_REASONS.get(reason.kind)
     can_shorten = template is not None and reason.unseen is None and not reason.is_so_now
     if template is None or not can_shorten:
-        return harm(reason)
+        return describe_stop_reason(reason)
     topic_counts = [
         other.by_topic for other in (*verdict.blocks, *verdict.warnings) if other.kind is reason.kind
     ]
     return template.format(
-        partitions(replace(reason, total=hit(verdict, reason.kind), by_topic=joined(topic_counts)))
+        format_affected_partitions(
+            replace(
+                reason,
+                total=count_affected_partitions(verdict, reason.kind),
+                by_topic=merge_partitions(topic_counts),
+            )
+        )
     )
 
 
-def stage_cell(turns: Round, turn: Turn | None, now: float) -> Run:
+def stage_cell(turns: RollingRestart, turn: NodeRestart | None, now: float) -> TextRun:
     """Return the cell for a node's rolling restart stage, such as `next`, `down 35s` or `✓ done`."""
     if turn is None:
-        return Run("")
+        return TextRun("")
     node = turn.node
     match turn.stage:
-        case Stage.AWAY:
-            return Run("down" if turn.since is None else f"down {age(now - turn.since)}", Tone.WARN)
-        case Stage.CATCHING_UP:
-            return Run(f"{number(node.behind)} catching up" if node.behind else "back up", Tone.ACCENT)
-        case Stage.LEADERS_AWAY:
-            return Run("needs election", Tone.ACCENT)
-        case Stage.DONE:
-            return Run("✓ done", Tone.GOOD)
-        case Stage.LEFT_OUT:
-            return Run("skipped", Tone.MUTED)
-    if turn is turns.next and turns.advice is Advice.STOP:
-        return Run("next", Tone.TITLE)
-    return Run("last" if node.is_active else "pending", Tone.MUTED)
+        case RestartStage.AWAY:
+            return TextRun("down" if turn.since is None else f"down {age(now - turn.since)}", Tone.WARN)
+        case RestartStage.CATCHING_UP:
+            return TextRun(f"{number(node.behind)} catching up" if node.behind else "back up", Tone.ACCENT)
+        case RestartStage.LEADERS_AWAY:
+            return TextRun("needs election", Tone.ACCENT)
+        case RestartStage.DONE:
+            return TextRun("✓ done", Tone.GOOD)
+        case RestartStage.LEFT_OUT:
+            return TextRun("skipped", Tone.MUTED)
+    if turn is turns.next and turns.advice is RestartAdvice.STOP:
+        return TextRun("next", Tone.TITLE)
+    return TextRun("last" if node.is_active else "pending", Tone.MUTED)

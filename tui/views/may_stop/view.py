@@ -9,30 +9,30 @@ from typing import ClassVar, Final
 from textual import on
 from textual.widget import Widget
 
-from ktui.adapters.cluster.model import ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.problems.model import Problem
 from ktui.adapters.stopping.judge import node_ids
-from ktui.adapters.stopping.model import ReasonKind, Verdict
-from ktui.adapters.stopping.round import Advice, Round, Stage
-from ktui.adapters.stopping.watched import nodes_of, unexplained
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.adapters.stopping.model import ReasonKind, StopVerdict
+from ktui.adapters.stopping.round import RestartAdvice, RestartStage, RollingRestart
+from ktui.adapters.stopping.watched import node_statuses, unexplained_problems
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.brokers import BrokerHere
+from ktui.tui.kinds.brokers import SelectedBroker
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.may_stop import details, rows
-from ktui.tui.views.may_stop.looks import Looked, Looks
-from ktui.tui.views.may_stop.round_lines import round_lines
-from ktui.tui.views.messages import Go, Say
+from ktui.tui.views.may_stop.looks import StopPollResult, StopVerdictPoller
+from ktui.tui.views.may_stop.round_lines import rolling_restart_lines
+from ktui.tui.views.messages import Navigate, Say
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel, TupleModel
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
-FOLLOW_S: Final = 1.0
+TRACKING_INTERVAL_S: Final = 1.0
 """The interval at which the rolling restart is updated while another screen is shown."""
 
 
@@ -72,7 +72,7 @@ class MayStopView(DetailedTableView):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self._restart = Round()
+        self._restart = RollingRestart()
         self._displayed_restart = self._restart
         """The restart state that the rows were built from. Rows lag slightly, and the advice must agree with them."""
         self._restart_panel = LinesPanel(classes="round")
@@ -80,7 +80,7 @@ class MayStopView(DetailedTableView):
         """Whether to ring the bell when the next node is safe to stop."""
         self._has_waited = False
         self._node_to_select: int | None = None
-        self._poller = Looks(state, self, self._handle_result)
+        self._poller = StopVerdictPoller(state, self, self._handle_result)
 
     def content(self) -> Sequence[Widget]:
         """Return the table, the restart advice and the details. The advice is high up so that no notification
@@ -89,7 +89,7 @@ class MayStopView(DetailedTableView):
         return (self.table, self._restart_panel, self.detail_panel)
 
     def on_mount(self) -> None:
-        self.set_interval(FOLLOW_S, self._track_in_background)
+        self.set_interval(TRACKING_INTERVAL_S, self._track_in_background)
 
     # Tracking the rolling restart
 
@@ -113,12 +113,12 @@ class MayStopView(DetailedTableView):
         elif not self.is_shown:
             self._advance_restart(self.state.newest, None)
 
-    def _advance_restart(self, snapshot: ClusterSnapshot, result: Looked | None) -> None:
+    def _advance_restart(self, snapshot: ClusterSnapshot, result: StopPollResult | None) -> None:
         """Update the rolling restart from the nodes' current state, and ring the bell, if enabled, when a wait ends."""
         if not snapshot.is_loaded:
             return
         confirmed = result.verdicts.each if result is not None and result.is_sure else None
-        nodes = list(nodes_of(snapshot, confirmed, None if result is None else result.leaders_away))
+        nodes = list(node_statuses(snapshot, confirmed, None if result is None else result.leaders_away))
         restarting = {turn.node.id for turn in self._restart.waits_for}
         restarting |= {node.id for node in nodes if not node.is_up}
         problems = (
@@ -126,22 +126,22 @@ class MayStopView(DetailedTableView):
             for problem in self.state.problems.counted_problems
             if not _is_earlier_group_problem(problem, self._restart.began_at)
         )
-        blocking = set(unexplained(problems, snapshot, restarting))
+        blocking = set(unexplained_problems(problems, snapshot, restarting))
         self._restart = self._restart.advance(nodes, blocking, self.state.now())
-        if self._restart.advice is Advice.WAIT:
+        if self._restart.advice is RestartAdvice.WAIT:
             self._has_waited = True
-        elif self._has_waited and self._restart.advice in (Advice.STOP, Advice.DONE):
+        elif self._has_waited and self._restart.advice in (RestartAdvice.STOP, RestartAdvice.DONE):
             self._has_waited = False
             if self._should_ring:
                 self.app.bell()
 
     # Rendering
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Restart the checks and select the location's node, or mark the nodes and racks that it names."""
         subject = place.subject
         if isinstance(subject, str):
-            nodes, unknown = named(subject, self.state.newest)
+            nodes, unknown = parse_node_names(subject, self.state.newest)
             if unknown:
                 self.post_message(Say(f"No broker, controller or rack is named {safe(unknown[0])}."))
                 nodes = set()
@@ -171,8 +171,8 @@ class MayStopView(DetailedTableView):
             if result is None or next_turn is None
             else result.verdicts.each.verdict_for(next_turn.node.id)
         )
-        impact = rows.in_short(verdict) if verdict is not None and verdict.warnings else ""
-        lines = round_lines(
+        impact = rows.summarize_stop_impact(verdict) if verdict is not None and verdict.warnings else ""
+        lines = rolling_restart_lines(
             self._displayed_restart, problems, keys, self.state.now(), self.size.width, impact
         )
         self._restart_panel.show(lines if self._displayed_restart.turns else ())
@@ -202,21 +202,25 @@ class MayStopView(DetailedTableView):
         together, restart = result.verdicts.together, self._displayed_restart
         if together is not None and result.verdicts.marks == self._marked_nodes:
             is_held = restart.should_hold(self._marked_nodes)
-            label = rows.answer(together, is_sure=result.is_sure_together, is_held=is_held)
-            verdict, lines = together, tuple(details.of_several(together, label, result, width))
+            label = rows.verdict_label(together, is_sure=result.is_sure_together, is_held=is_held)
+            verdict, lines = together, tuple(details.combined_verdict_lines(together, label, result, width))
         else:
-            label = rows.answer(selected, is_sure=result.is_sure, is_held=restart.should_hold({selected.id}))
+            label = rows.verdict_label(
+                selected, is_sure=result.is_sure, is_held=restart.should_hold({selected.id})
+            )
             verdict, lines = (
                 selected,
-                tuple(details.of_one(selected, label, result, self.state.key("move"), width)),
+                tuple(details.node_verdict_lines(selected, label, result, self.state.key("move"), width)),
             )
         return (
             *lines,
-            *details.partitions_hit(verdict, result.snapshot, width, self.detail_height - len(lines)),
+            *details.affected_partition_lines(
+                verdict, result.snapshot, width, self.detail_height - len(lines)
+            ),
         )
 
     @property
-    def _selected_verdict(self) -> Verdict | None:
+    def _selected_verdict(self) -> StopVerdict | None:
         """Return the verdict for the node under the cursor, or None if there is none."""
         key, result = self.table.cursor_key, self._poller.value
         return result.verdicts.each.verdict_for(key) if result is not None and isinstance(key, int) else None
@@ -227,16 +231,18 @@ class MayStopView(DetailedTableView):
         return frozenset(mark for mark in self.marks if isinstance(mark, int))
 
     def title(self) -> Line:
-        return (Run("Safe to stop?", Tone.TITLE),)
+        return (TextRun("Safe to stop?", Tone.TITLE),)
 
     def remarks(self) -> Sequence[Line]:
         """Return the title-line notes, including a reminder if the bell is enabled."""
         bell_note = (
-            (Run("bell rings when the next node is safe to stop", Tone.ACCENT),) if self._should_ring else ()
+            (TextRun("bell rings when the next node is safe to stop", Tone.ACCENT),)
+            if self._should_ring
+            else ()
         )
         return tuple(remark for remark in (bell_note, *super().remarks()) if remark)
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus any failure of the safe-to-stop check."""
         return (*super().faults(), *self._poller.faults())
 
@@ -273,7 +279,7 @@ class MayStopView(DetailedTableView):
     @property
     def _broker_awaiting_election(self) -> int | None:
         """Return the ID of a restarted broker that has not regained leadership, regardless of the cursor, or None."""
-        return next((turn.node.id for turn in self._restart.in_stages(Stage.LEADERS_AWAY)), None)
+        return next((turn.node.id for turn in self._restart.in_stages(RestartStage.LEADERS_AWAY)), None)
 
     @property
     def _unreplicated_topics(self) -> tuple[str, ...]:
@@ -290,7 +296,7 @@ class MayStopView(DetailedTableView):
     def selection_for_command(self, command: str) -> Selection:
         """Return the broker awaiting election for `elect`, the unreplicated topics for `move`, or the selection."""
         if command == "elect" and self._broker_awaiting_election is not None:
-            return Selection(thing=BrokerHere(self._broker_awaiting_election))
+            return Selection(thing=SelectedBroker(self._broker_awaiting_election))
         return (
             Selection(topics=self._unreplicated_topics)
             if command == "move" and self._unreplicated_topics
@@ -301,7 +307,7 @@ class MayStopView(DetailedTableView):
         """Return the broker under the cursor as the selection, which is empty for a dedicated controller."""
         key = self.table.cursor_key
         is_broker = isinstance(key, int) and self.state.newest.broker(key) is not None
-        return Selection(thing=BrokerHere(key) if is_broker and isinstance(key, int) else None)
+        return Selection(thing=SelectedBroker(key) if is_broker and isinstance(key, int) else None)
 
     def run_command(self, name: str) -> None:
         """Toggle the bell, skip or requeue the selected node, or delegate any other command."""
@@ -321,8 +327,8 @@ class MayStopView(DetailedTableView):
         event.stop()
         if isinstance(event.key, int):
             is_broker = self.state.newest.broker(event.key) is not None
-            location = Place(ScreenName.BROKER, event.key) if is_broker else Place(ScreenName.QUORUM)
-            self.post_message(Go(location))
+            location = Location(ScreenName.BROKER, event.key) if is_broker else Location(ScreenName.QUORUM)
+            self.post_message(Navigate(location))
 
 
 def _is_earlier_group_problem(problem: Problem, timestamp: float) -> bool:
@@ -333,7 +339,7 @@ def _is_earlier_group_problem(problem: Problem, timestamp: float) -> bool:
     return problem.about.group is not None and problem.since is not None and problem.since < timestamp
 
 
-def named(text: str, snapshot: ClusterSnapshot) -> tuple[set[int], list[str]]:
+def parse_node_names(text: str, snapshot: ClusterSnapshot) -> tuple[set[int], list[str]]:
     """Resolve node IDs and rack names, such as `1 3` or `r2`. Return the node IDs and the unrecognised words."""
     names = {str(node): {node} for node in node_ids(snapshot)}
     racks: dict[str, set[int]] = {}

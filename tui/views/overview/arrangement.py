@@ -11,48 +11,48 @@ from typing import Final
 from textual.geometry import Region, Size
 
 from ktui.frozen import frozen
-from ktui.tui.views.overview.broker_panel import broker_panel, brokers_wanted
+from ktui.tui.views.overview.broker_panel import broker_panel, preferred_broker_rows
 from ktui.tui.views.overview.event_panel import event_panel
 from ktui.tui.views.overview.facts import OverviewFacts
 from ktui.tui.views.overview.group_panel import group_panel
 from ktui.tui.views.overview.health_panel import health_panel
-from ktui.tui.views.overview.traffic import busy_panel, chart_panel, large_panel
+from ktui.tui.views.overview.traffic import busiest_topics_panel, chart_panel, largest_topics_panel
 from ktui.widgets.panels.panel import Panel, PlacedPanel, inner_width
 
-BOXED_FROM: Final = 100
+BOXED_MIN_WIDTH: Final = 100
 """The terminal width from which panels are drawn side by side in boxes."""
-ROOMY_FROM: Final = 140
+WIDE_MIN_WIDTH: Final = 140
 """The terminal width from which the chart gets a larger share of its band."""
-LEAST_BELOW: Final = 5
+MIN_BELOW_HEIGHT: Final = 5
 """The minimum height of a band's `below` panel, including its border."""
-MOST_OF_BROKERS: Final = 30
-EVENTS_WANTED: Final = 8
-LISTS_WANTED: Final = 10
+MAX_BROKER_ROWS: Final = 30
+PREFERRED_EVENT_ROWS: Final = 8
+PREFERRED_LIST_ROWS: Final = 10
 
-Make = Callable[[OverviewFacts, int, int], Panel]
+PanelFactory = Callable[[OverviewFacts, int, int], Panel]
 """A function that builds a panel from the facts, a width in cells and a number of rows."""
 
 
 @frozen
-class Band:
+class PanelBand:
     """A horizontal strip of panels, each with its share of the width.
 
     `least` is the minimum number of rows and `wanted` is the preferred number.
     """
 
-    panels: Sequence[tuple[float, Make]]
+    panels: Sequence[tuple[float, PanelFactory]]
     least: int
     wanted: int
     rank: int
     """The drop priority. The band with the highest rank is dropped first when space runs out."""
-    below: Make | None = None
+    below: PanelFactory | None = None
     """An extra panel that is shown under the last panel if the band is taller than `enough` rows."""
     enough: int = 0
 
 
-def arranged(facts: OverviewFacts, size: Size) -> tuple[PlacedPanel, ...]:
+def lay_out_panels(facts: OverviewFacts, size: Size) -> tuple[PlacedPanel, ...]:
     """Build the overview panels and position them in an area of the given size."""
-    is_boxed = size.width >= BOXED_FROM
+    is_boxed = size.width >= BOXED_MIN_WIDTH
     bands = list(_wide_bands(facts, size.width) if is_boxed else _narrow_bands(facts, size.width))
     frames = [2 if is_boxed and band.wanted else 1 for band in bands]
     has_traffic = any(value for _, value in facts.curve)
@@ -71,43 +71,50 @@ def _build_health_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     return health_panel(facts, width)
 
 
-def _health_band(facts: OverviewFacts, width: int) -> Band:
+def _health_band(facts: OverviewFacts, width: int) -> PanelBand:
     """Return the full-width band that holds the health panel."""
     rows = len(health_panel(facts, width).rows)
-    return Band([(1.0, _build_health_panel)], min(rows, 3), rows, 0)
+    return PanelBand([(1.0, _build_health_panel)], min(rows, 3), rows, 0)
 
 
-def _wide_bands(facts: OverviewFacts, width: int) -> Iterator[Band]:
+def _wide_bands(facts: OverviewFacts, width: int) -> Iterator[PanelBand]:
     """Yield the bands for a wide terminal, where panels are side by side."""
     yield _health_band(facts, width)
-    broker_rows = min(brokers_wanted(facts.snapshot.brokers), MOST_OF_BROKERS)
-    chart_share = 0.58 if width < ROOMY_FROM else 0.62
+    broker_rows = min(preferred_broker_rows(facts.snapshot.brokers), MAX_BROKER_ROWS)
+    chart_share = 0.58 if width < WIDE_MIN_WIDTH else 0.62
     columns = [(chart_share, chart_panel), (1 - chart_share, broker_panel)]
-    yield Band(
-        columns, 5, min(broker_rows, 14), 1, below=large_panel if facts.busiest else None, enough=broker_rows
+    yield PanelBand(
+        columns,
+        5,
+        min(broker_rows, 14),
+        1,
+        below=largest_topics_panel if facts.busiest else None,
+        enough=broker_rows,
     )
     list_rows = max(len(facts.busiest or facts.largest), len(facts.groups.listed), 3)
-    yield Band([(0.56, busy_panel), (0.44, group_panel)], 3, min(LISTS_WANTED, list_rows), 2)
-    yield Band([(1.0, event_panel)], 1, _preferred_event_rows(facts), 3)
+    yield PanelBand(
+        [(0.56, busiest_topics_panel), (0.44, group_panel)], 3, min(PREFERRED_LIST_ROWS, list_rows), 2
+    )
+    yield PanelBand([(1.0, event_panel)], 1, _preferred_event_rows(facts), 3)
 
 
-def _narrow_bands(facts: OverviewFacts, width: int) -> Iterator[Band]:
+def _narrow_bands(facts: OverviewFacts, width: int) -> Iterator[PanelBand]:
     """Yield the bands for a narrow terminal, with one panel per band."""
     yield _health_band(facts, width)
-    yield Band([(1.0, chart_panel)], 3, 4, 2)
-    yield Band([(1.0, broker_panel)], min(3, max(1, len(facts.snapshot.brokers))), 4, 1)
-    yield Band([(1.0, group_panel)], 2, 3, 3)
-    yield Band([(1.0, busy_panel)], 2, 4, 4)
-    yield Band([(1.0, event_panel)], 1, 3, 5)
+    yield PanelBand([(1.0, chart_panel)], 3, 4, 2)
+    yield PanelBand([(1.0, broker_panel)], min(3, max(1, len(facts.snapshot.brokers))), 4, 1)
+    yield PanelBand([(1.0, group_panel)], 2, 3, 3)
+    yield PanelBand([(1.0, busiest_topics_panel)], 2, 4, 4)
+    yield PanelBand([(1.0, event_panel)], 1, 3, 5)
 
 
 def _preferred_event_rows(facts: OverviewFacts) -> int:
     """Return the preferred number of rows for the events panel."""
-    return max(2, min(EVENTS_WANTED, len(facts.timeline.stories)))
+    return max(2, min(PREFERRED_EVENT_ROWS, len(facts.timeline.stories)))
 
 
 def _allocate_heights(
-    bands: Sequence[Band], frames: Sequence[int], height: int, *, growing: int
+    bands: Sequence[PanelBand], frames: Sequence[int], height: int, *, growing: int
 ) -> list[int | None]:
     """Return the number of rows for each band, or None for a band that does not fit.
 
@@ -133,10 +140,12 @@ def _allocate_heights(
     return rows
 
 
-def _place_band(facts: OverviewFacts, band: Band, region: Region, *, is_boxed: bool) -> Iterator[PlacedPanel]:
+def _place_band(
+    facts: OverviewFacts, band: PanelBand, region: Region, *, is_boxed: bool
+) -> Iterator[PlacedPanel]:
     """Build the panels of a band and yield each with its part of `region`."""
 
-    def build(factory: Make, area: Region) -> PlacedPanel:
+    def build(factory: PanelFactory, area: Region) -> PlacedPanel:
         rows = area.height - (2 if is_boxed else 1)
         return PlacedPanel(factory(facts, inner_width(area.width, is_boxed=is_boxed), rows), area, is_boxed)
 
@@ -147,7 +156,7 @@ def _place_band(facts: OverviewFacts, band: Band, region: Region, *, is_boxed: b
         x += width + 1
     last = Region(x, region.y, region.width - x, region.height)
     spare = region.height - band.enough - 2
-    if band.below is None or spare < LEAST_BELOW:
+    if band.below is None or spare < MIN_BELOW_HEIGHT:
         yield build(band.panels[-1][1], last)
         return
     above, below = last.split_horizontal(last.height - spare)

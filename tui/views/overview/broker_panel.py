@@ -7,37 +7,44 @@ from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, QuorumReplica
-from ktui.tui.actions.page_stack import Place, ScreenName
-from ktui.tui.cells.rates import samples
-from ktui.tui.text.faults import mark_for
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.rates import sparkline_samples
+from ktui.tui.text.faults import missing_value_text
 from ktui.tui.text.formats import UNKNOWN, age, number, rate
-from ktui.tui.text.quorum_lag import behind, behind_words, has_log, majority_sentence
+from ktui.tui.text.quorum_lag import describe_replica_lag, has_current_log, lagging_voters, majority_status
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.sources import ASKED, told_by
-from ktui.tui.text.words import CONTROLLER_SIGN, MODE_WORD, STATE_SIGN, STATE_TONE, STATE_WORD
-from ktui.tui.views.brokers.rows import LOG_DIRECTORIES, address, disk_of, is_controller
-from ktui.tui.views.overview.facts import Opens, OverviewFacts
+from ktui.tui.text.sources import POLLING_FALLBACK_LABEL, describe_metadata_source
+from ktui.tui.text.words import (
+    BROKER_STATE_LABELS,
+    BROKER_STATE_SYMBOLS,
+    CONTROLLER_SYMBOL,
+    MODE_LABELS,
+    STATE_TONE,
+)
+from ktui.tui.views.brokers.rows import LOG_DIRECTORIES, broker_address, is_controller, total_disk_space
+from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.charts.share_bar import share_bar
-from ktui.widgets.charts.sparklines import spark
+from ktui.widgets.charts.sparklines import render_sparkline
 from ktui.widgets.panels.panel import Panel, PanelRow
-from ktui.widgets.text.cells import Align, Line, Run, Tone
+from ktui.widgets.text.cells import Align, Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width, fit
 
 _NUMBER_WIDTH: Final = 8
 _DISK_WIDTH: Final = 6
 _RACK_WIDTH: Final = 6
 _NEARLY_FULL: Final = 0.85
-BROKERS: Final = Place(ScreenName.BROKERS)
-QUORUM: Final = Place(ScreenName.QUORUM)
+BROKERS: Final = Location(ScreenName.BROKERS)
+QUORUM: Final = Location(ScreenName.QUORUM)
 
 
 def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Build the Brokers panel. If not all brokers fit, those that are not up come first."""
     snapshot = facts.snapshot
     if not snapshot.brokers_loaded:
-        return Panel((Run("Brokers", Tone.TITLE),), rows=(PanelRow((Run("loading…", Tone.MUTED),)),))
+        return Panel((TextRun("Brokers", Tone.TITLE),), rows=(PanelRow((TextRun("loading…", Tone.MUTED),)),))
     cluster_rows = [
-        PanelRow(line, Opens(QUORUM, index)) for index, line in enumerate(_controller_lines(snapshot, width))
+        PanelRow(line, RowLink(QUORUM, index))
+        for index, line in enumerate(_controller_lines(snapshot, width))
     ]
     cluster_rows += [PanelRow(line) for line in _cluster_info_lines(snapshot, is_replay=facts.is_replay)]
     brokers = snapshot.brokers
@@ -45,10 +52,10 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         brokers = tuple(sorted(brokers, key=lambda broker: broker.state is BrokerState.UP))[: rows - 1]
     max_leaders = max((share.leaders for share in snapshot.shares.values()), default=0)
     spare = rows - max(1, len(brokers)) - len(cluster_rows) - 1
-    shown = [] if brokers else [PanelRow((Run("no brokers yet", Tone.MUTED),))]
+    shown = [] if brokers else [PanelRow((TextRun("no brokers yet", Tone.MUTED),))]
     for broker in brokers:
         shown.append(
-            PanelRow(_broker_line(facts, broker, max_leaders, width), Opens(_broker_location(broker)))
+            PanelRow(_broker_line(facts, broker, max_leaders, width), RowLink(_broker_location(broker)))
         )
         if spare >= len(brokers):
             shown.append(PanelRow(_traffic_line(facts, broker, width)))
@@ -56,21 +63,21 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
             shown.append(PanelRow())
     omitted = len(snapshot.brokers) - len(brokers)
     if omitted:
-        shown.append(PanelRow((Run(f"and {omitted:,} more", Tone.MUTED),), Opens(BROKERS)))
+        shown.append(PanelRow((TextRun(f"and {omitted:,} more", Tone.MUTED),), RowLink(BROKERS)))
     if spare >= 0:
         shown += [PanelRow()] if shown[-1].line else []
         shown += cluster_rows
     else:
         shown += cluster_rows[: max(0, rows - len(shown))]
     has_controller = any(row in shown for row in cluster_rows[:1])
-    title = (Run("Brokers", Tone.TITLE), *(() if has_controller else _controller_summary(snapshot)))
+    title = (TextRun("Brokers", Tone.TITLE), *(() if has_controller else _controller_summary(snapshot)))
     bar = _bar_width(width, _id_width(snapshot))
-    notes = (Run(f"{'leaders':>{_NUMBER_WIDTH}}{'disk':>{_DISK_WIDTH + bar // 2 + 2}}", Tone.MUTED),)
+    notes = (TextRun(f"{'leaders':>{_NUMBER_WIDTH}}{'disk':>{_DISK_WIDTH + bar // 2 + 2}}", Tone.MUTED),)
     return Panel(title, notes, tuple(shown))
 
 
-def _broker_location(broker: Broker) -> Place:
-    return Place(ScreenName.BROKER, broker.id)
+def _broker_location(broker: Broker) -> Location:
+    return Location(ScreenName.BROKER, broker.id)
 
 
 def _id_width(snapshot: ClusterSnapshot) -> int:
@@ -87,29 +94,29 @@ def _broker_line(facts: OverviewFacts, broker: Broker, max_leaders: int, width: 
     """Format a broker's state, leader count and disk usage, such as `● 1 r1  ━━━━━━━──── 70  ━━━━── 70%`."""
     snapshot = facts.snapshot
     share = snapshot.shares.get(broker.id, BrokerShare())
-    symbol = Run(f"{STATE_SIGN[broker.state]} ", _symbol_tone(snapshot, broker))
+    symbol = TextRun(f"{BROKER_STATE_SYMBOLS[broker.state]} ", _symbol_tone(snapshot, broker))
     name = (
         symbol,
-        Run(f"{broker.id:<{_id_width(snapshot)}}", Tone.TITLE),
-        Run(fit(safe(broker.rack or ""), _RACK_WIDTH - 1) + " ", Tone.MUTED),
+        TextRun(f"{broker.id:<{_id_width(snapshot)}}", Tone.TITLE),
+        TextRun(fit(safe(broker.rack or ""), _RACK_WIDTH - 1) + " ", Tone.MUTED),
     )
     if broker.state is not BrokerState.UP:
         since = "" if broker.since is None else f" {age(facts.now - broker.since)}"
         out_of_sync = f"   {share.replicas - share.in_sync:,} out of sync" if snapshot.knows_topics else ""
         status = (
-            Run(f"{STATE_WORD[broker.state]}{since}", STATE_TONE[broker.state]),
-            Run(out_of_sync, Tone.WARN),
+            TextRun(f"{BROKER_STATE_LABELS[broker.state]}{since}", STATE_TONE[broker.state]),
+            TextRun(out_of_sync, Tone.WARN),
         )
         fits = cell_width((*name, *status)) <= width
         return (*name, *status) if fits else (*name[:-1], *status)
     if snapshot.is_unanswered:
-        return (*name, Run(UNKNOWN, Tone.BAD))
+        return (*name, TextRun(UNKNOWN, Tone.BAD))
     bar = _bar_width(width, _id_width(facts.snapshot))
     leaders = number(share.leaders) if snapshot.knows_topics else UNKNOWN
     return (
         *name,
         *share_bar(share.leaders / max_leaders if max_leaders else 0.0, bar),
-        Run(f"{leaders:>{_NUMBER_WIDTH - 1}}   "),
+        TextRun(f"{leaders:>{_NUMBER_WIDTH - 1}}   "),
         *_disk_usage_bar(snapshot, broker, bar // 2),
     )
 
@@ -117,12 +124,12 @@ def _broker_line(facts: OverviewFacts, broker: Broker, max_leaders: int, width: 
 def _traffic_line(facts: OverviewFacts, broker: Broker, width: int) -> Line:
     """Format a broker's address and message rate, such as `127.0.0.1:9092   12   ▂▃▅▆ msg/s`."""
     bar = _bar_width(width, _id_width(facts.snapshot))
-    start = Run(f"{' ' * 6}{fit(address(broker), _RACK_WIDTH + bar)}", Tone.MUTED)
+    start = TextRun(f"{' ' * 6}{fit(broker_address(broker), _RACK_WIDTH + bar)}", Tone.MUTED)
     if broker.state is not BrokerState.UP:
         return (start,)
-    sparkline = fit(spark(samples(facts.rates, broker.id, bar), bar // 2), bar // 2)
-    per_s = Run(f"{rate(facts.rates.per_s(broker.id)):>{_NUMBER_WIDTH - 1}}   ", Tone.MUTED)
-    return (start, per_s, Run(sparkline, Tone.PAST), Run(f"{'msg/s':>{_DISK_WIDTH}}", Tone.MUTED))
+    sparkline = fit(render_sparkline(sparkline_samples(facts.rates, broker.id, bar), bar // 2), bar // 2)
+    per_s = TextRun(f"{rate(facts.rates.per_s(broker.id)):>{_NUMBER_WIDTH - 1}}   ", Tone.MUTED)
+    return (start, per_s, TextRun(sparkline, Tone.PAST), TextRun(f"{'msg/s':>{_DISK_WIDTH}}", Tone.MUTED))
 
 
 def _symbol_tone(snapshot: ClusterSnapshot, broker: Broker) -> Tone:
@@ -134,32 +141,32 @@ def _symbol_tone(snapshot: ClusterSnapshot, broker: Broker) -> Tone:
 
 def _disk_usage_bar(snapshot: ClusterSnapshot, broker: Broker, width: int) -> Line:
     """Format a broker's disk usage as a bar and a percentage, or as a placeholder if it is unknown."""
-    disk = disk_of(snapshot.sizes.directories.get(broker.id))
+    disk = total_disk_space(snapshot.sizes.directories.get(broker.id))
     if disk is None or not disk.total:
-        mark = mark_for(snapshot, LOG_DIRECTORIES, f"broker {broker.id}")
-        return (Run(fit(mark, width + _DISK_WIDTH, Align.RIGHT), Tone.MUTED),)
+        mark = missing_value_text(snapshot, LOG_DIRECTORIES, f"broker {broker.id}")
+        return (TextRun(fit(mark, width + _DISK_WIDTH, Align.RIGHT), Tone.MUTED),)
     used = 1 - disk.usable / disk.total
     tone = Tone.GOOD if used < _NEARLY_FULL else Tone.WARN
-    return (*share_bar(used, width, tone), Run(f"{disk.used_percent:>{_DISK_WIDTH}}"))
+    return (*share_bar(used, width, tone), TextRun(f"{disk.used_percent:>{_DISK_WIDTH}}"))
 
 
 def _controller_lines(snapshot: ClusterSnapshot, width: int) -> Iterator[Line]:
     """Yield lines that describe the quorum's voters and health, or only the controller if there is no quorum."""
     quorum = snapshot.quorum
     if quorum is None:
-        yield (Run("Controller  ", Tone.TITLE), _controller_label(snapshot))
+        yield (TextRun("Controller  ", Tone.TITLE), _controller_label(snapshot))
         return
     voters = [_voter_label(snapshot, voter, quorum.leader_id) for voter in quorum.voters]
     wide, narrow = (
-        (Run("Controllers", Tone.TITLE), *(run for voter in voters for run in (Run(gap), *voter)))
+        (TextRun("Controllers", Tone.TITLE), *(run for voter in voters for run in (TextRun(gap), *voter)))
         for gap in ("  ", " ")
     )
     yield wide if cell_width(wide) <= width else narrow
-    lagging = behind(snapshot)
+    lagging = lagging_voters(snapshot)
     if lagging:
-        yield (Run("; ".join(map(behind_words, lagging)), Tone.WARN),)
-    majority = majority_sentence(quorum)
-    yield (Run(majority.text, Tone.MUTED if majority.tone is Tone.NORMAL else majority.tone),)
+        yield (TextRun("; ".join(map(describe_replica_lag, lagging)), Tone.WARN),)
+    majority = majority_status(quorum)
+    yield (TextRun(majority.text, Tone.MUTED if majority.tone is Tone.NORMAL else majority.tone),)
 
 
 def _controller_summary(snapshot: ClusterSnapshot) -> Line:
@@ -169,51 +176,51 @@ def _controller_summary(snapshot: ClusterSnapshot) -> Line:
     """
     quorum = snapshot.quorum
     if quorum is None or snapshot.controller is None:
-        return (Run("  controller "), _controller_label(snapshot))
+        return (TextRun("  controller "), _controller_label(snapshot))
     voters = len(quorum.voters)
-    caught_up = voters - len(behind(snapshot))
+    caught_up = voters - len(lagging_voters(snapshot))
     tone = Tone.MUTED if caught_up == voters else Tone.WARN
     return (
-        Run(f"  {CONTROLLER_SIGN} controller {quorum.leader_id}", Tone.ACCENT),
-        Run(f"  quorum {caught_up}/{voters}", tone),
+        TextRun(f"  {CONTROLLER_SYMBOL} controller {quorum.leader_id}", Tone.ACCENT),
+        TextRun(f"  quorum {caught_up}/{voters}", tone),
     )
 
 
 def _voter_label(snapshot: ClusterSnapshot, voter: QuorumReplica, leader_id: int) -> Line:
     """Format a quorum voter's ID with a symbol for its status."""
     if voter.id == leader_id:
-        return (Run(f"{CONTROLLER_SIGN} {voter.id} leader", Tone.ACCENT),)
+        return (TextRun(f"{CONTROLLER_SYMBOL} {voter.id} leader", Tone.ACCENT),)
     symbol, tone = {True: ("●", Tone.GOOD), False: ("▲", Tone.BAD), None: (UNKNOWN, Tone.MUTED)}[
-        has_log(snapshot, voter)
+        has_current_log(snapshot, voter)
     ]
-    return Run(symbol, tone), Run(f" {voter.id}")
+    return TextRun(symbol, tone), TextRun(f" {voter.id}")
 
 
-def _controller_label(snapshot: ClusterSnapshot) -> Run:
+def _controller_label(snapshot: ClusterSnapshot) -> TextRun:
     """Format the active controller's ID and epoch, or the reason why it is unknown."""
     controller = snapshot.controller
     if controller is None:
         reason = safe(snapshot.controller_reason or "unknown")
-        return Run(reason, Tone.BAD if snapshot.controller_reason else Tone.MUTED)
+        return TextRun(reason, Tone.BAD if snapshot.controller_reason else Tone.MUTED)
     epoch = "" if controller.epoch is None else f", epoch {controller.epoch}"
-    return Run(f"{CONTROLLER_SIGN} {controller.id}{epoch}", Tone.ACCENT)
+    return TextRun(f"{CONTROLLER_SYMBOL} {controller.id}{epoch}", Tone.ACCENT)
 
 
 def _cluster_info_lines(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[Line]:
     """Yield lines with the Kafka versions, the cluster mode, the metadata source and the cluster ID."""
     versions = sorted({broker.version for broker in snapshot.brokers if broker.version})
     parts = [f"Kafka {', '.join(map(safe, versions))}"] if versions else []
-    parts.append(MODE_WORD[snapshot.mode])
+    parts.append(MODE_LABELS[snapshot.mode])
     if snapshot.metadata_version:
         parts.append(f"metadata {safe(snapshot.metadata_version)}")
-    yield (Run("   ".join(parts), Tone.MUTED),)
-    source = told_by(snapshot, is_replay=is_replay)
+    yield (TextRun("   ".join(parts), Tone.MUTED),)
+    source = describe_metadata_source(snapshot, is_replay=is_replay)
     if source is not None:
-        yield (Run(f"Source  {source}", Tone.WARN if source is ASKED else Tone.MUTED),)
+        yield (TextRun(f"Source  {source}", Tone.WARN if source is POLLING_FALLBACK_LABEL else Tone.MUTED),)
     if snapshot.cluster_id:
-        yield (Run(f"ID {safe(snapshot.cluster_id)}", Tone.MUTED),)
+        yield (TextRun(f"ID {safe(snapshot.cluster_id)}", Tone.MUTED),)
 
 
-def brokers_wanted(brokers: Sequence[Broker]) -> int:
+def preferred_broker_rows(brokers: Sequence[Broker]) -> int:
     """Return the number of rows that the Brokers panel needs to show every detail."""
     return 3 * len(brokers) + 6

@@ -5,41 +5,46 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
-from ktui.tui.actions.page_stack import Place, ScreenName
-from ktui.tui.text.event_words import consequences, outcome, story_tone, title
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.text.event_words import (
+    describe_consequences,
+    describe_outcome,
+    event_group_title,
+    event_group_tone,
+)
 from ktui.tui.text.formats import rate
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.overview.facts import Opens, OverviewFacts, is_internal
-from ktui.tui.views.overview.traffic import changes_of_late
+from ktui.tui.views.overview.facts import OverviewFacts, RowLink, is_internal
+from ktui.tui.views.overview.traffic import recent_activity_changes
 from ktui.widgets.panels.panel import Panel, PanelRow
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit, text_width
 
 _MAX_TITLE_WIDTH: Final = 26
-EVENTS: Final = Place(ScreenName.EVENTS)
+EVENTS: Final = Location(ScreenName.EVENTS)
 
 
 class _PanelEvent(NamedTuple):
     """An entry in the Events panel: its time, its title (`what`), its consequences (`then`) and its link."""
 
     at: float
-    what: Run
+    what: TextRun
     then: str
-    opens: Opens
+    opens: RowLink
 
 
 def event_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Build the Events panel from the `rows` most recent events."""
     events = sorted(_recent_events(facts, rows), key=lambda event: -int(event.at))[:rows]
     since = facts.timeline.since
-    notes = () if since is None else (Run(f"since {facts.times.short(since, facts.now)}", Tone.MUTED),)
+    notes = () if since is None else (TextRun(f"since {facts.times.short(since, facts.now)}", Tone.MUTED),)
     longest = max((text_width(event.what.text) for event in events if event.then), default=0)
     shown = [
         PanelRow(_event_line(facts, event, min(_MAX_TITLE_WIDTH, longest)), event.opens) for event in events
     ]
     if not shown:
-        shown = [PanelRow((Run("No events yet.", Tone.MUTED),), Opens(EVENTS))]
-    return Panel((Run("Events", Tone.TITLE),), notes, tuple(shown))
+        shown = [PanelRow((TextRun("No events yet.", Tone.MUTED),), RowLink(EVENTS))]
+    return Panel((TextRun("Events", Tone.TITLE),), notes, tuple(shown))
 
 
 def _recent_events(facts: OverviewFacts, limit: int) -> Iterator[_PanelEvent]:
@@ -48,17 +53,19 @@ def _recent_events(facts: OverviewFacts, limit: int) -> Iterator[_PanelEvent]:
     Each of the three categories contributes at most `limit` events.
     """
     for group in facts.timeline.stories[-limit:] if limit else ():
-        effects = ", ".join(part for part in (consequences(group), outcome(group, facts.now)) if part)
-        label = Run(title(group), story_tone(group))
-        yield _PanelEvent(group.started_at, label, effects, Opens(EVENTS, group.id))
+        effects = ", ".join(
+            part for part in (describe_consequences(group), describe_outcome(group, facts.now)) if part
+        )
+        label = TextRun(event_group_title(group), event_group_tone(group))
+        yield _PanelEvent(group.started_at, label, effects, RowLink(EVENTS, group.id))
     for direction, phrase in (("stopped", "went idle"), ("began", "became active")):
-        for change in changes_of_late(facts.rates, direction, facts.now)[:limit]:
+        for change in recent_activity_changes(facts.rates, direction, facts.now)[:limit]:
             if is_internal(facts.snapshot.topics, change.topic):
                 continue
             before = f"was {rate(change.before)} msg/s" if change.before else ""
-            label = Run(f"{safe(change.topic)} {phrase}")
+            label = TextRun(f"{safe(change.topic)} {phrase}")
             yield _PanelEvent(
-                change.at, label, before, Opens(Place(ScreenName.TOPIC, change.topic), direction)
+                change.at, label, before, RowLink(Location(ScreenName.TOPIC, change.topic), direction)
             )
 
 
@@ -66,9 +73,9 @@ def _event_line(facts: OverviewFacts, event: _PanelEvent, title_width: int) -> L
     """Format an event, padding its title to `title_width` so that the consequences line up."""
     label = event.what
     if event.then and text_width(label.text) < title_width:
-        label = Run(fit(label.text, title_width), label.tone)
+        label = TextRun(fit(label.text, title_width), label.tone)
     return (
-        Run(f"{facts.times.short(event.at, facts.now):<10}", Tone.MUTED),
+        TextRun(f"{facts.times.short(event.at, facts.now):<10}", Tone.MUTED),
         label,
-        Run(f"  {event.then}" if event.then else ""),
+        TextRun(f"  {event.then}" if event.then else ""),
     )

@@ -8,27 +8,27 @@ from typing import NamedTuple
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
-from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
+from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.problems.book import NOT_CHECKED, ProblemsSnapshot
 from ktui.adapters.rates.busiest import BusyTopic
-from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
-from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineView
+from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.tui.actions.commands import BY_NAME, key_text
-from ktui.tui.actions.page_stack import Place
-from ktui.tui.lists.damage import NO_DAMAGE, Damage
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.lists.damage import NO_IMPACT, PartitionImpact
 from ktui.tui.lists.ordering import NameAndBytes
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.charts.area_chart import Points
 from ktui.widgets.charts.sparklines import Glyphs
 
 
-class Opens(NamedTuple):
+class RowLink(NamedTuple):
     """The key of a panel row.
 
     `place` is the location that `enter` opens, and `row` distinguishes rows that open the same location.
     """
 
-    place: Place
+    place: Location
     row: Hashable = None
 
 
@@ -38,16 +38,16 @@ class OverviewFacts:
 
     snapshot: ClusterSnapshot
     now: float
-    times: Times = field(default_factory=Times)
-    damage: Damage = NO_DAMAGE
-    rates: RatesView = EMPTY_VIEW
+    times: TimeFormatter = field(default_factory=TimeFormatter)
+    damage: PartitionImpact = NO_IMPACT
+    rates: RatesSnapshot = EMPTY_RATES
     curve: Points = ()
     """The history of the cluster's message rate. It stops advancing while nothing is produced."""
     busiest: tuple[BusyTopic, ...] = ()
     largest: Sequence[NameAndBytes] = ()
-    groups: GroupsView = EMPTY_GROUPS
-    timeline: TimelineView = EMPTY_TIMELINE
-    problems: ProblemsView = NOT_LOOKED
+    groups: GroupsSnapshot = EMPTY_GROUPS
+    timeline: TimelineSnapshot = EMPTY_TIMELINE
+    problems: ProblemsSnapshot = NOT_CHECKED
     is_replay: bool = False
     keymap: Mapping[str, str] = field(default_factory=dict)
     glyphs: Glyphs = Glyphs.BLOCKS

@@ -9,24 +9,24 @@ from typing import Final
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.groups.judgement import has_members
 from ktui.adapters.groups.model import GroupDetail, LagStatus
-from ktui.adapters.groups.view import GroupsView, Wanted
-from ktui.tui.actions.page_stack import Place, ScreenName
-from ktui.tui.cells.lag_cells import CATCHES_UP, behind_cell, is_behind, keeps_up
+from ktui.adapters.groups.view import GroupInterest, GroupsSnapshot
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.lag_cells import CATCHES_UP, is_behind, is_keeping_up, time_lag_cell
 from ktui.tui.text.formats import counted, number, rate
-from ktui.tui.text.internal_topics import why_no_groups
+from ktui.tui.text.internal_topics import no_groups_reason
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.overview.facts import Opens, OverviewFacts
+from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.panels.panel import Panel, PanelRow
-from ktui.widgets.text.cells import Align, Line, Run, Tone
+from ktui.widgets.text.cells import Align, Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit
 
-ASKED: Final = 50
+MAX_POLLED_GROUPS: Final = 50
 """The maximum number of groups whose members and lag are requested. A cluster may have thousands."""
 _LAG_WIDTH: Final = 11
 _TIME_LAG_WIDTH: Final = 5
 _STATUS_WIDTH: Final = 24
 _MIN_NAME_WIDTH: Final = 8
-GROUPS: Final = Place(ScreenName.GROUPS)
+GROUPS: Final = Location(ScreenName.GROUPS)
 _STATUS_LABELS: Final[Mapping[LagStatus | None, tuple[str, Tone]]] = {
     LagStatus.BEYOND_END: ("offset beyond log end", Tone.BAD),
     LagStatus.STOPPED: ("no consumers", Tone.BAD),
@@ -38,7 +38,7 @@ _STATUS_LABELS: Final[Mapping[LagStatus | None, tuple[str, Tone]]] = {
 
 
 @lru_cache(maxsize=1)
-def behind(view: GroupsView) -> tuple[GroupDetail, ...]:
+def lagging_groups(view: GroupsSnapshot) -> tuple[GroupDetail, ...]:
     """Return the lagging groups: stalled ones first, then those with an unknown time lag, then by time lag."""
     known = (detail for name, detail in view.details.items() if name in view.by_name)
     lagging = [detail for detail in known if is_behind(detail)]
@@ -53,37 +53,42 @@ def behind(view: GroupsView) -> tuple[GroupDetail, ...]:
     return tuple(sorted(lagging, key=lambda detail: detail.status is not LagStatus.STALLED))
 
 
-def wanted(view: GroupsView) -> Wanted:
+def groups_to_poll(view: GroupsSnapshot) -> GroupInterest:
     """Return the group data that the overview needs.
 
     That is the group list, plus details for a limited number of groups, with lagging groups taking priority.
     """
-    names = [detail.name for detail in behind(view)[:ASKED]]
-    names += [group.name for group in view.listed[: ASKED - len(names)]]
-    return Wanted(has_list=True, groups=frozenset(names))
+    names = [detail.name for detail in lagging_groups(view)[:MAX_POLLED_GROUPS]]
+    names += [group.name for group in view.listed[: MAX_POLLED_GROUPS - len(names)]]
+    return GroupInterest(has_list=True, groups=frozenset(names))
 
 
 def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Build the Consumer groups panel, with a row for each lagging group that fits."""
     groups = facts.groups
-    title = Run("Consumer groups", Tone.TITLE)
+    title = TextRun("Consumer groups", Tone.TITLE)
     if not groups.listed:
-        return Panel((title,), rows=(PanelRow((Run(_no_groups_message(facts), Tone.MUTED),), Opens(GROUPS)),))
-    lagging = behind(groups)
-    current = (group.name for group in groups.listed[:ASKED] if not groups.is_stale(group))
+        return Panel(
+            (title,), rows=(PanelRow((TextRun(_no_groups_message(facts), Tone.MUTED),), RowLink(GROUPS)),)
+        )
+    lagging = lagging_groups(groups)
+    current = (group.name for group in groups.listed[:MAX_POLLED_GROUPS] if not groups.is_stale(group))
     keeping_up = [name for name in current if _is_known_to_keep_up(groups.details.get(name))]
     shown = [PanelRow(_lagging_group_line(detail, width), _group_link(detail)) for detail in lagging[:rows]]
     if keeping_up and len(shown) < rows:
         names = f"keeping up: {', '.join(map(safe, keeping_up))}"
-        shown.append(PanelRow((Run(names, Tone.MUTED),), Opens(GROUPS)))
+        shown.append(PanelRow((TextRun(names, Tone.MUTED),), RowLink(GROUPS)))
     if not shown:
         text = f"{counted(len(groups.listed), 'group')}, {_no_lag_reason(groups)}"
-        shown = [PanelRow((Run(text, Tone.MUTED),), Opens(GROUPS))]
+        shown = [PanelRow((TextRun(text, Tone.MUTED),), RowLink(GROUPS))]
     count = number(len(groups.listed))
-    counts: Line = (Run(f"  {count}", Tone.MUTED),)
+    counts: Line = (TextRun(f"  {count}", Tone.MUTED),)
     if lagging:
-        counts = (Run(f"  {number(len(lagging))} lagging", Tone.WARN), Run(f" of {count}", Tone.MUTED))
-    headings = Run(f"lag{fit('time', _TIME_LAG_WIDTH + 1, Align.RIGHT)}", Tone.MUTED)
+        counts = (
+            TextRun(f"  {number(len(lagging))} lagging", Tone.WARN),
+            TextRun(f" of {count}", Tone.MUTED),
+        )
+    headings = TextRun(f"lag{fit('time', _TIME_LAG_WIDTH + 1, Align.RIGHT)}", Tone.MUTED)
     return Panel((title, *counts), (headings,) if lagging else (), tuple(shown))
 
 
@@ -93,16 +98,16 @@ def _no_groups_message(facts: OverviewFacts) -> str:
         return "not in the recording" if facts.is_replay else "loading…"
     if facts.groups.stale_coordinators:
         return "Unknown: not every broker listed its groups."
-    if why_no_groups(facts.snapshot) is not None:
+    if no_groups_reason(facts.snapshot) is not None:
         return f"None: {OFFSETS_TOPIC} cannot be created."
     return "No groups are visible to you."
 
 
-def _no_lag_reason(groups: GroupsView) -> str:
+def _no_lag_reason(groups: GroupsSnapshot) -> str:
     """Return the reason why no group can be shown as either lagging or keeping up."""
-    if any(map(groups.is_stale, groups.listed[:ASKED])):
+    if any(map(groups.is_stale, groups.listed[:MAX_POLLED_GROUPS])):
         return "lag unknown: coordinator unavailable"
-    details = [groups.details.get(group.name) for group in groups.listed[:ASKED]]
+    details = [groups.details.get(group.name) for group in groups.listed[:MAX_POLLED_GROUPS]]
     if any(detail is None or (detail.parts is None and detail.reason is None) for detail in details):
         return "loading…"
     if any(detail is not None and detail.is_partial for detail in details):
@@ -117,14 +122,14 @@ def _no_lag_reason(groups: GroupsView) -> str:
     return "loading…" if has_committed else "no committed offsets"
 
 
-def _group_link(detail: GroupDetail) -> Opens:
+def _group_link(detail: GroupDetail) -> RowLink:
     """Return a row key that opens the group's page."""
-    return Opens(Place(ScreenName.GROUP, detail.name))
+    return RowLink(Location(ScreenName.GROUP, detail.name))
 
 
 def _is_known_to_keep_up(detail: GroupDetail | None) -> bool:
     """Return whether the group's details are loaded and show that it is keeping up."""
-    return detail is not None and keeps_up(detail)
+    return detail is not None and is_keeping_up(detail)
 
 
 def _lagging_group_line(detail: GroupDetail, width: int) -> Line:
@@ -137,14 +142,14 @@ def _lagging_group_line(detail: GroupDetail, width: int) -> Line:
         status, tone = "records lost", Tone.BAD
     if detail.status is LagStatus.WARNING and detail.trend and detail.trend > 0:
         status += f", +{rate(detail.trend)}/s"
-    lag, time_lag = number(detail.lag), fit(behind_cell(detail).text, _TIME_LAG_WIDTH, Align.RIGHT)
+    lag, time_lag = number(detail.lag), fit(time_lag_cell(detail).text, _TIME_LAG_WIDTH, Align.RIGHT)
     available = width - _TIME_LAG_WIDTH
     name_width = max(_MIN_NAME_WIDTH, available - _STATUS_WIDTH - _LAG_WIDTH - 1)
     remaining = available - name_width - 1
     status_width = min(_STATUS_WIDTH, remaining - len(lag) - 1)
     return (
-        Run(fit(safe(detail.name), name_width) + " "),
-        Run(fit(status, status_width), tone),
-        Run(fit(lag, remaining - status_width, Align.RIGHT), Tone.TITLE),
-        Run(time_lag, Tone.TITLE),
+        TextRun(fit(safe(detail.name), name_width) + " "),
+        TextRun(fit(status, status_width), tone),
+        TextRun(fit(lag, remaining - status_width, Align.RIGHT), Tone.TITLE),
+        TextRun(time_lag, Tone.TITLE),
     )

@@ -6,30 +6,30 @@ from collections.abc import Iterator
 from typing import Final
 
 from ktui.adapters.cluster.model import Broker
-from ktui.adapters.problems.model import Kind, Problem
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.adapters.problems.model import Problem, ProblemKind
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.loss_lines import loss_line
-from ktui.tui.lists.damage import Loss
-from ktui.tui.problems.calm import calm_sentence
-from ktui.tui.problems.lines import consequences, next_line, short_lines
-from ktui.tui.problems.places import place_of
+from ktui.tui.lists.damage import ImpactLevel
+from ktui.tui.problems.calm import no_problems_message
+from ktui.tui.problems.lines import impact_lines, next_step_line, problem_summary_lines
+from ktui.tui.problems.places import problem_location
 from ktui.tui.problems.verdict import headline
 from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE
 from ktui.tui.text.formats import age, counted
-from ktui.tui.text.verdict import OK_SIGN
-from ktui.tui.views.brokers.rows import absence, whereabouts
-from ktui.tui.views.overview.facts import Opens, OverviewFacts
+from ktui.tui.text.verdict import OK_SYMBOL
+from ktui.tui.views.brokers.rows import address_and_rack, describe_broker_outage
+from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.panels.panel import Panel, PanelRow
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
-OTHERS: Final = 4
+MAX_OTHER_PROBLEMS: Final = 4
 """The maximum number of lines for problems other than the worst."""
-PROBLEMS: Final = Place(ScreenName.PROBLEMS)
+PROBLEMS: Final = Location(ScreenName.PROBLEMS)
 _TITLE_MARGIN: Final = 28
 """The number of cells reserved next to the title for the problem's duration and the border."""
 
 
-def is_calm(facts: OverviewFacts) -> bool:
+def has_no_problems(facts: OverviewFacts) -> bool:
     """Return whether there is no problem to show, so that the health panel is a single sentence."""
     return facts.problems.worst is None
 
@@ -42,27 +42,29 @@ def health_panel(facts: OverviewFacts, width: int) -> Panel:
     tone = SEVERITY_TONE[worst.severity]
     broker_id = worst.about.broker if _is_broker_down(worst) else None
     broker = None if broker_id is None else facts.snapshot.broker(broker_id)
-    title: Line = (Run(f"{SEVERITY_SIGN[worst.severity]} {_panel_title(facts, worst, broker, width)}", tone),)
+    title: Line = (
+        TextRun(f"{SEVERITY_SIGN[worst.severity]} {_panel_title(facts, worst, broker, width)}", tone),
+    )
     if broker is not None:
-        title = (*title, Run(f"  {whereabouts(broker)}".rstrip(), Tone.MUTED))
+        title = (*title, TextRun(f"  {address_and_rack(broker)}".rstrip(), Tone.MUTED))
     rows = (
         *_impact_rows(facts, worst, width),
-        PanelRow(next_line(worst, facts.snapshot, facts.hint, width)),
+        PanelRow(next_step_line(worst, facts.snapshot, facts.hint, width)),
         *_other_problem_rows(facts, width),
     )
-    return Panel(title, _duration_note(facts, worst), rows, Opens(place_of(worst), "all"), tone)
+    return Panel(title, _duration_note(facts, worst), rows, RowLink(problem_location(worst), "all"), tone)
 
 
 def _is_broker_down(problem: Problem) -> bool:
     """Return whether the problem is a missing or fenced broker."""
-    return problem.kind in (Kind.BROKER_MISSING, Kind.BROKER_FENCED)
+    return problem.kind in (ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED)
 
 
 def _panel_title(facts: OverviewFacts, worst: Problem, broker: Broker | None, width: int) -> str:
     """Return the headline of the worst problem, or describe the absence of `broker` if one is given."""
     if broker is None:
         return headline(worst, facts.times, facts.now, width - _TITLE_MARGIN)
-    return f"Broker {broker.id} {absence(broker, facts.times, facts.now)}"
+    return f"Broker {broker.id} {describe_broker_outage(broker, facts.times, facts.now)}"
 
 
 def _duration_note(facts: OverviewFacts, worst: Problem) -> Line:
@@ -72,7 +74,7 @@ def _duration_note(facts: OverviewFacts, worst: Problem) -> Line:
     elapsed = facts.now - worst.since
     if worst.is_at_least and elapsed < 1:
         return ()
-    return (Run(f"ongoing for {'at least ' if worst.is_at_least else ''}{age(elapsed)}", Tone.MUTED),)
+    return (TextRun(f"ongoing for {'at least ' if worst.is_at_least else ''}{age(elapsed)}", Tone.MUTED),)
 
 
 def _impact_rows(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[PanelRow]:
@@ -80,30 +82,32 @@ def _impact_rows(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[P
 
     If it affects partitions, the rows name the topics that are unavailable or one failure away from it.
     """
-    if worst.kind is Kind.CLUSTER_UNREACHABLE or not worst.effect.partitions:
-        for index, line in enumerate(consequences(worst, facts.snapshot, facts.times, width)):
-            yield PanelRow(line, Opens(place_of(worst), index))
+    if worst.kind is ProblemKind.CLUSTER_UNREACHABLE or not worst.effect.partitions:
+        for index, line in enumerate(impact_lines(worst, facts.snapshot, facts.times, width)):
+            yield PanelRow(line, RowLink(problem_location(worst), index))
         return
-    for level in Loss:
+    for level in ImpactLevel:
         if level in facts.damage.of:
-            yield PanelRow(loss_line(facts.damage, level, width), Opens(PROBLEMS, level))
+            yield PanelRow(loss_line(facts.damage, level, width), RowLink(PROBLEMS, level))
 
 
 def _other_problem_rows(facts: OverviewFacts, width: int) -> Iterator[PanelRow]:
     """Yield a row for each of the next worst problems, and one that counts those that do not fit."""
     others = facts.problems.counted_problems[1:]
-    shown = others if len(others) <= OTHERS else others[: OTHERS - 1]
-    for problem, line in zip(shown, short_lines(shown, width, facts.hint), strict=True):
-        yield PanelRow(line, Opens(place_of(problem), problem.key))
+    shown = others if len(others) <= MAX_OTHER_PROBLEMS else others[: MAX_OTHER_PROBLEMS - 1]
+    for problem, line in zip(shown, problem_summary_lines(shown, width, facts.hint), strict=True):
+        yield PanelRow(line, RowLink(problem_location(problem), problem.key))
     if omitted := len(others) - len(shown):
-        more = Run(f" shows {counted(omitted, 'more problem')}", Tone.MUTED)
-        yield PanelRow((Run(facts.key("problems"), Tone.KEY), more), Opens(PROBLEMS, "more"))
+        more = TextRun(f" shows {counted(omitted, 'more problem')}", Tone.MUTED)
+        yield PanelRow((TextRun(facts.key("problems"), Tone.KEY), more), RowLink(PROBLEMS, "more"))
 
 
 def _no_problems_panel(facts: OverviewFacts) -> Panel:
     """Build the one-line panel that is shown while loading or when no problem was found."""
     snapshot = facts.snapshot
     if not snapshot.is_loaded or not snapshot.brokers_loaded:
-        return Panel((Run("Loading…", Tone.MUTED),))
-    message = Run(calm_sentence(snapshot, facts.problems, elect_key=facts.hint("elect")), Tone.TITLE)
-    return Panel((Run(f"{OK_SIGN} ", Tone.GOOD), message) if facts.problems.is_healthy else (message,))
+        return Panel((TextRun("Loading…", Tone.MUTED),))
+    message = TextRun(
+        no_problems_message(snapshot, facts.problems, elect_key=facts.hint("elect")), Tone.TITLE
+    )
+    return Panel((TextRun(f"{OK_SYMBOL} ", Tone.GOOD), message) if facts.problems.is_healthy else (message,))

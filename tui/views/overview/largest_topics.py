@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.cluster.model import Sizes
-from ktui.tui.lists.ordering import NameAndBytes, largest_of
+from ktui.adapters.cluster.model import DiskSizes
+from ktui.tui.lists.ordering import NameAndBytes, largest_topics
 from ktui.tui.lists.slices import Steps
 
-SHOWN: Final = 5
+DEFAULT_LIMIT: Final = 5
 
 
-def largest(sizes: Sizes, limit: int = SHOWN) -> Steps[tuple[NameAndBytes, ...]]:
+def find_largest_topics(sizes: DiskSizes, limit: int = DEFAULT_LIMIT) -> Steps[tuple[NameAndBytes, ...]]:
     """Return the names and sizes in bytes of the largest topics, largest first. Empty topics are omitted."""
-    return (yield from largest_of(sizes.by_topic.items(), limit))
+    return (yield from largest_topics(sizes.by_topic.items(), limit))

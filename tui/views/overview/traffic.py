@@ -8,24 +8,24 @@ from typing import Final
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.busiest import BusyTopic
 from ktui.adapters.rates.keys import CLUSTER
-from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
-from ktui.tui.actions.page_stack import Place, ScreenName
-from ktui.tui.cells.byte_rates import bytes_words
-from ktui.tui.cells.rates import SparkWidths, common_top, samples
-from ktui.tui.lists.cut_off import cut_off
-from ktui.tui.text.application_rate import application_history, written
-from ktui.tui.text.chart_marks import happenings
-from ktui.tui.text.formats import rate, size, size_in_words
+from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.byte_rates import format_byte_rate
+from ktui.tui.cells.rates import SparkWidths, shared_scale_max, sparkline_samples
+from ktui.tui.lists.cut_off import find_interrupted_topics
+from ktui.tui.text.application_rate import application_history, split_produce_rate
+from ktui.tui.text.chart_marks import timeline_markers
+from ktui.tui.text.formats import rate, size, size_with_unit
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.overview.facts import Opens, OverviewFacts
+from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.charts.area_chart import AreaData, Points, area_chart
 from ktui.widgets.charts.chart_axes import short_number
-from ktui.widgets.charts.sparklines import spark
+from ktui.widgets.charts.sparklines import render_sparkline
 from ktui.widgets.panels.panel import Panel, PanelRow
-from ktui.widgets.text.cells import Align, Line, Run, Tone
+from ktui.widgets.text.cells import Align, Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit
 
-OF_CLUSTER: Final = SparkWidths(24, 40, 60)
+CLUSTER_SPARK_WIDTHS: Final = SparkWidths(24, 40, 60)
 SPANS_S: Final = (60.0, 120.0, 300.0)
 """The time spans available to the chart.
 
@@ -33,54 +33,54 @@ The shortest span that covers all the data is used, so that a short history also
 """
 RECENT_S: Final = 300.0
 """How long a topic counts as having recently gone idle or become active."""
-MUCH_MORE: Final = 2.0
+SURGE_FACTOR: Final = 2.0
 """The factor by which a topic's rate must grow to be highlighted."""
-STILL_S: Final = 10.0
+IDLE_AFTER_S: Final = 10.0
 """The time without messages after which the chart stops advancing."""
-MARKS: Final = 3
+MAX_EVENT_MARKS: Final = 3
 LARGEST: Final = "largest"
 _NUMBER_WIDTH: Final = 8
 _SURGE_WIDTH: Final = 6
 _SIZE_WIDTH: Final = 11
 """The width of the size column, which fits `1,005 bytes`."""
 _SPARK_SHARE: Final = 0.4
-CHART: Final = Place(ScreenName.CHART)
-TOPICS: Final = Place(ScreenName.TOPICS, aspect="busiest")
+CHART: Final = Location(ScreenName.CHART)
+TOPICS: Final = Location(ScreenName.TOPICS, aspect="busiest")
 
 
-def curve_of(rates: RatesView, before: Points) -> Points:
+def message_rate_history(rates: RatesSnapshot, before: Points) -> Points:
     """Return the message rate of applications over the last few minutes.
 
     While nothing is produced, return the previous points (`before`), so that the screen does not change.
     """
     points = application_history(rates, SPANS_S[-1])
-    is_idle = all(not value for at, value in points if at > rates.at - STILL_S)
+    is_idle = all(not value for at, value in points if at > rates.at - IDLE_AFTER_S)
     return before if is_idle and before else points
 
 
 def chart_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Build the panel with the chart of the cluster's messages per second."""
     rates = facts.rates
-    name = Run("Messages per second", Tone.TITLE)
-    if rates is EMPTY_VIEW or facts.snapshot.sees_no_topic:
-        return Panel((name,), rows=(PanelRow((Run("no data yet", Tone.MUTED),)),), key=Opens(CHART))
-    notes = [bytes_words(rates.bytes_per_s(CLUSTER))]
+    name = TextRun("Messages per second", Tone.TITLE)
+    if rates is EMPTY_RATES or facts.snapshot.sees_no_topic:
+        return Panel((name,), rows=(PanelRow((TextRun("no data yet", Tone.MUTED),)),), key=RowLink(CHART))
+    notes = [format_byte_rate(rates.bytes_per_s(CLUSTER))]
     bytes_out = rates.bytes_out_per_s(CLUSTER)
     notes += [f"out {size(round(bytes_out))}/s"] if bytes_out is not None else []
-    by_applications, internal = written(rates)
+    by_applications, internal = split_produce_rate(rates)
     notes += [f"+{rate(internal)} internal"] if internal else []
-    current_rate = Run(f"  {rate(by_applications)}", Tone.KEY)
+    current_rate = TextRun(f"  {rate(by_applications)}", Tone.KEY)
     note_text = "   ".join(filter(None, notes))
-    lines: Sequence[Line] = ((Run(_no_traffic_message(rates), Tone.MUTED),),)
+    lines: Sequence[Line] = ((TextRun(_no_traffic_message(rates), Tone.MUTED),),)
     if any(value for _, value in facts.curve):
         lines = area_chart(_chart_data(facts), width, rows, facts.glyphs)
     shown = tuple(PanelRow(line) for line in lines)
     return Panel(
-        (name, current_rate), (Run(note_text, Tone.MUTED),) if note_text else (), shown, Opens(CHART)
+        (name, current_rate), (TextRun(note_text, Tone.MUTED),) if note_text else (), shown, RowLink(CHART)
     )
 
 
-def _no_traffic_message(rates: RatesView) -> str:
+def _no_traffic_message(rates: RatesSnapshot) -> str:
     """Return the text to show when there is no traffic to display.
 
     An unknown rate is not reported as zero, because unresponsive leaders may still be receiving records.
@@ -99,49 +99,55 @@ def _chart_data(facts: OverviewFacts) -> AreaData:
         span,
         short_number,
         facts.times.shown_zone,
-        happenings(facts.timeline)[-MARKS:],
+        timeline_markers(facts.timeline)[-MAX_EVENT_MARKS:],
     )
 
 
-def busy_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
+def busiest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Build the Busiest topics panel, listing topics whose traffic was cut off by an outage first.
 
     If no topic has traffic, build the Largest topics panel instead.
     """
-    stopped = cut_off(facts.snapshot.topics, facts.rates)
+    stopped = find_interrupted_topics(facts.snapshot.topics, facts.rates)
     names = {change.topic for change in stopped}
     busiest = [busy for busy in facts.busiest if busy.name not in names]
     if not busiest and not stopped:
-        return large_panel(facts, width, rows)
+        return largest_topics_panel(facts, width, rows)
     spark_width = int(width * _SPARK_SHARE)
     scale_max = None
     if facts.has_common_scale:
-        scale_max = common_top(facts.rates, [busy.name for busy in busiest], spark_width)
+        scale_max = shared_scale_max(facts.rates, [busy.name for busy in busiest], spark_width)
     lines = {change.topic: _offline_topic_line(change, width, spark_width) for change in stopped}
     lines |= {
         busy.name: _busy_topic_line(facts, busy, width, spark_width, scale_max) for busy in busiest[:rows]
     }
-    shown = tuple(PanelRow(line, Opens(Place(ScreenName.TOPIC, name))) for name, line in lines.items())[:rows]
-    notes = (Run(f"{'msg/s':>{_NUMBER_WIDTH}}{'before':>{_NUMBER_WIDTH}}".lstrip(), Tone.MUTED),)
-    return Panel((Run("Busiest topics", Tone.TITLE),), notes, shown)
+    shown = tuple(PanelRow(line, RowLink(Location(ScreenName.TOPIC, name))) for name, line in lines.items())[
+        :rows
+    ]
+    notes = (TextRun(f"{'msg/s':>{_NUMBER_WIDTH}}{'before':>{_NUMBER_WIDTH}}".lstrip(), Tone.MUTED),)
+    return Panel((TextRun("Busiest topics", Tone.TITLE),), notes, shown)
 
 
 def _busy_topic_line(
     facts: OverviewFacts, busy: BusyTopic, width: int, spark_width: int, scale_max: float | None
 ) -> Line:
     """Format a topic's name, sparkline, and current and previous message rates."""
-    surge = times_more(busy)
+    surge = surge_label(busy)
     name_width = max(0, width - spark_width - 2 * _NUMBER_WIDTH - _SURGE_WIDTH - 1)
-    sparkline = spark(samples(facts.rates, busy.name, 2 * spark_width), spark_width, top=scale_max)
+    sparkline = render_sparkline(
+        sparkline_samples(facts.rates, busy.name, 2 * spark_width), spark_width, top=scale_max
+    )
     older = len(sparkline) * 3 // 4
     tones = (Tone.WARN, Tone.WARN) if surge else (Tone.PAST, Tone.ACCENT)
     return (
-        Run(fit(safe(busy.name), name_width) + " "),
-        Run(sparkline[:older], tones[0]),
-        Run(sparkline[older:], tones[1]),
-        Run(fit(surge, _SURGE_WIDTH, Align.RIGHT), Tone.WARN),
-        Run(fit(rate(busy.per_s), _NUMBER_WIDTH, Align.RIGHT), Tone.TITLE),
-        Run(fit("" if busy.before is None else rate(busy.before), _NUMBER_WIDTH, Align.RIGHT), Tone.MUTED),
+        TextRun(fit(safe(busy.name), name_width) + " "),
+        TextRun(sparkline[:older], tones[0]),
+        TextRun(sparkline[older:], tones[1]),
+        TextRun(fit(surge, _SURGE_WIDTH, Align.RIGHT), Tone.WARN),
+        TextRun(fit(rate(busy.per_s), _NUMBER_WIDTH, Align.RIGHT), Tone.TITLE),
+        TextRun(
+            fit("" if busy.before is None else rate(busy.before), _NUMBER_WIDTH, Align.RIGHT), Tone.MUTED
+        ),
     )
 
 
@@ -149,43 +155,43 @@ def _offline_topic_line(change: ActivityChange, width: int, spark_width: int) ->
     """Format a topic whose traffic stopped because it is offline, with its previous message rate."""
     name_width = max(0, width - spark_width - 2 * _NUMBER_WIDTH - _SURGE_WIDTH - 1)
     return (
-        Run(fit(safe(change.topic), name_width) + " ", Tone.BAD),
-        Run(fit("offline", spark_width + _SURGE_WIDTH), Tone.BAD),
-        Run(fit("0", _NUMBER_WIDTH, Align.RIGHT), Tone.BAD),
-        Run(fit(rate(change.before), _NUMBER_WIDTH, Align.RIGHT), Tone.MUTED),
+        TextRun(fit(safe(change.topic), name_width) + " ", Tone.BAD),
+        TextRun(fit("offline", spark_width + _SURGE_WIDTH), Tone.BAD),
+        TextRun(fit("0", _NUMBER_WIDTH, Align.RIGHT), Tone.BAD),
+        TextRun(fit(rate(change.before), _NUMBER_WIDTH, Align.RIGHT), Tone.MUTED),
     )
 
 
-def times_more(busy: BusyTopic) -> str:
+def surge_label(busy: BusyTopic) -> str:
     """Return a label such as `×25` if a topic's rate has at least doubled, or an empty string otherwise.
 
     The label is `new` if the previous rate was zero or negligible.
     """
-    if busy.before is None or busy.per_s < MUCH_MORE * busy.before:
+    if busy.before is None or busy.per_s < SURGE_FACTOR * busy.before:
         return ""
     factor = busy.per_s / busy.before if busy.before else 0.0
     return f"×{factor:.0f}" if 0 < factor < 1_000 else "new"
 
 
-def large_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
+def largest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Build the panel that lists the topics that use the most disk space."""
     shown = tuple(
         PanelRow(
             (
-                Run(fit(safe(name), width - _SIZE_WIDTH)),
-                Run(fit(size_in_words(size_bytes), _SIZE_WIDTH, Align.RIGHT)),
+                TextRun(fit(safe(name), width - _SIZE_WIDTH)),
+                TextRun(fit(size_with_unit(size_bytes), _SIZE_WIDTH, Align.RIGHT)),
             ),
-            Opens(Place(ScreenName.TOPIC, name), LARGEST),
+            RowLink(Location(ScreenName.TOPIC, name), LARGEST),
         )
         for name, size_bytes in facts.largest[:rows]
     )
     if not shown:
-        message = Run(_no_traffic_message(facts.rates), Tone.MUTED)
-        return Panel((Run("Busiest topics", Tone.TITLE),), rows=(PanelRow((message,), Opens(TOPICS)),))
-    return Panel((Run("Largest topics", Tone.TITLE),), (Run("size on leaders", Tone.MUTED),), shown)
+        message = TextRun(_no_traffic_message(facts.rates), Tone.MUTED)
+        return Panel((TextRun("Busiest topics", Tone.TITLE),), rows=(PanelRow((message,), RowLink(TOPICS)),))
+    return Panel((TextRun("Largest topics", Tone.TITLE),), (TextRun("size on leaders", Tone.MUTED),), shown)
 
 
-def changes_of_late(rates: RatesView, which: str | None, now: float) -> list[ActivityChange]:
+def recent_activity_changes(rates: RatesSnapshot, which: str | None, now: float) -> list[ActivityChange]:
     """Return the topics that went idle or became active in the last five minutes, newest first.
 
     `which` is `stopped` or `began`. Any other value gives an empty list.

@@ -8,32 +8,32 @@ from typing import ClassVar, Final
 from textual import on
 from textual.widget import Widget
 
-from ktui.adapters.groups.view import Wanted
+from ktui.adapters.groups.view import GroupInterest
 from ktui.adapters.rates.busiest import BusyTopic, busiest_topics
-from ktui.tui.actions.kinds import helps_at, thing_at
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.kinds import resource_at, troubleshooting_commands
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.damage import NO_DAMAGE, Damage, DamageSearch
+from ktui.tui.lists.damage import NO_IMPACT, ImpactScanner, PartitionImpact
 from ktui.tui.lists.ordering import NameAndBytes
-from ktui.tui.lists.rebuild import Rebuild
+from ktui.tui.lists.rebuild import IncrementalRebuilder
 from ktui.tui.lists.slices import Steps
-from ktui.tui.problems.places import place_of
+from ktui.tui.problems.places import problem_location
 from ktui.tui.problems.words import next_step
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Go
-from ktui.tui.views.overview.arrangement import arranged
-from ktui.tui.views.overview.facts import Opens, OverviewFacts, is_internal
-from ktui.tui.views.overview.group_panel import wanted
-from ktui.tui.views.overview.health_panel import OTHERS
-from ktui.tui.views.overview.largest_topics import largest
-from ktui.tui.views.overview.traffic import curve_of
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.overview.arrangement import lay_out_panels
+from ktui.tui.views.overview.facts import OverviewFacts, RowLink, is_internal
+from ktui.tui.views.overview.group_panel import groups_to_poll
+from ktui.tui.views.overview.health_panel import MAX_OTHER_PROBLEMS
+from ktui.tui.views.overview.largest_topics import find_largest_topics
+from ktui.tui.views.overview.traffic import message_rate_history
 from ktui.tui.views.view import View
 from ktui.widgets.charts.area_chart import Points
 from ktui.widgets.panels.board import PanelBoard
 from ktui.widgets.text.cells import Line
 
-LISTED: Final = 15
+MAX_LISTED_TOPICS: Final = 15
 """The number of busiest and largest topics to find, which is more than any terminal shows."""
 
 
@@ -69,13 +69,15 @@ class OverviewView(View):
         super().__init__(state)
         # In a replay, ← and → move through time instead of between panels.
         self._board = PanelBoard(moves_sideways=state.player is None)
-        self._search = DamageSearch()
-        self._damage: Damage = NO_DAMAGE
+        self._search = ImpactScanner()
+        self._damage: PartitionImpact = NO_IMPACT
         self._largest: Sequence[NameAndBytes] = ()
         self._sizes_revision = -1
         self._busiest: tuple[BusyTopic, ...] = ()
         self._curve: Points = ()
-        self._rebuild: Rebuild[None] = Rebuild(self, self._compute_panel_data, self._show_panels)
+        self._rebuild: IncrementalRebuilder[None] = IncrementalRebuilder(
+            self, self._compute_panel_data, self._show_panels
+        )
 
     def content(self) -> Sequence[Widget]:
         return (self._board,)
@@ -101,17 +103,17 @@ class OverviewView(View):
         snapshot, rates = self.state.snapshot, self.state.rates
         self._damage = yield from self._search.find(snapshot.topics)
         if snapshot.sizes.revision != self._sizes_revision:
-            self._largest = yield from largest(snapshot.sizes, LISTED)
+            self._largest = yield from find_largest_topics(snapshot.sizes, MAX_LISTED_TOPICS)
             self._sizes_revision = snapshot.sizes.revision
-        busiest = yield from busiest_topics(rates, LISTED)
+        busiest = yield from busiest_topics(rates, MAX_LISTED_TOPICS)
         self._busiest = tuple(busy for busy in busiest if not is_internal(snapshot.topics, busy.name))
-        self._curve = curve_of(rates, self._curve)
+        self._curve = message_rate_history(rates, self._curve)
 
     def _show_panels(self, _: None) -> None:
         """Lay out and draw the panels, unless the board has no size yet."""
         size = self._board.size
         if size.width and size.height:
-            self._board.show(arranged(self._collect_facts(), size))
+            self._board.show(lay_out_panels(self._collect_facts(), size))
 
     def _collect_facts(self) -> OverviewFacts:
         """Collect the console state and the derived values that the panels are built from."""
@@ -138,8 +140,8 @@ class OverviewView(View):
     def _open(self, event: PanelBoard.Opened) -> None:
         """Navigate to the location that the opened row links to."""
         event.stop()
-        if isinstance(event.key, Opens):
-            self.post_message(Go(event.key.place))
+        if isinstance(event.key, RowLink):
+            self.post_message(Navigate(event.key.place))
 
     @on(PanelBoard.Moved)
     def _selection_moved(self, event: PanelBoard.Moved) -> None:
@@ -148,42 +150,42 @@ class OverviewView(View):
         super().update_view()
 
     @property
-    def _selected_location(self) -> Place | None:
+    def _selected_location(self) -> Location | None:
         """Return the location that the selected row links to, or None if it has no link."""
         selected = self._board.selected
-        return selected.place if isinstance(selected, Opens) else None
+        return selected.place if isinstance(selected, RowLink) else None
 
-    def _suggested_commands(self) -> Mapping[str, Opens]:
+    def _suggested_commands(self) -> Mapping[str, RowLink]:
         """Map each command that is suggested next to a problem to the first row that suggests it."""
         next_steps = {
-            (place_of(problem), next_step(problem).command)
-            for problem in self.state.problems.counted_problems[: OTHERS + 1]
+            (problem_location(problem), next_step(problem).command)
+            for problem in self.state.problems.counted_problems[: MAX_OTHER_PROBLEMS + 1]
         }
         locations = {location for location, _ in next_steps}
-        rows = [row for row in self._board.keys if isinstance(row, Opens) and row.place in locations]
+        rows = [row for row in self._board.keys if isinstance(row, RowLink) and row.place in locations]
         return {
             name: row
             for row in reversed(rows)
-            for name in helps_at(thing_at(row.place, self.cluster_state))
+            for name in troubleshooting_commands(resource_at(row.place, self.cluster_state))
             if (row.place, name) in next_steps
         }
 
     def select_row_for(self, command: str) -> None:
         """Select the problem row that suggests `command`, unless the command already applies to the selection."""
         row = self._suggested_commands().get(command)
-        if row is not None and command not in helps_at(self.current_selection().thing):
+        if row is not None and command not in troubleshooting_commands(self.current_selection().thing):
             self._board.select(row)
 
-    def location_for_command(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Location | None:
         """Return the location that `command` opens from the selected row, or None to use the default."""
         if command == "schema-here":
-            return Place(ScreenName.SCHEMAS)
+            return Location(ScreenName.SCHEMAS)
         if command == "why-here" and (row := self._suggested_commands().get(command)) is not None:
-            return Place(ScreenName.WHY, row.place.subject)
+            return Location(ScreenName.WHY, row.place.subject)
         location = self._selected_location
         has_rate = location is not None and location.screen in (ScreenName.TOPIC, ScreenName.BROKER)
         return (
-            Place(ScreenName.CHART, location.subject)
+            Location(ScreenName.CHART, location.subject)
             if command == "chart" and location and has_rate
             else None
         )
@@ -199,15 +201,15 @@ class OverviewView(View):
 
         All other commands act on the whole cluster.
         """
-        return Selection(thing=thing_at(self._selected_location, self.cluster_state))
+        return Selection(thing=resource_at(self._selected_location, self.cluster_state))
 
     def visible_topics(self) -> Collection[str]:
         """Return the names of the busiest topics, which the overview displays."""
         return [busy.name for busy in self._busiest]
 
-    def wanted_groups(self) -> Wanted:
+    def wanted_groups(self) -> GroupInterest:
         """Return the group data to poll for the Consumer groups panel."""
-        return wanted(self.state.groups)
+        return groups_to_poll(self.state.groups)
 
     def title(self) -> Line:
         return ()
@@ -217,7 +219,7 @@ class OverviewView(View):
         schemas = {"schema-here"} if self.state.settings.schema_registry else set()
         return frozenset(
             {"open", "next-tab", "copy", "elect", *schemas, *self._suggested_commands()}
-        ) | helps_at(self.current_selection().thing)
+        ) | troubleshooting_commands(self.current_selection().thing)
 
     def run_command(self, name: str) -> None:
         if name == "next-tab":

@@ -10,7 +10,7 @@ from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.tui.cells.partition_cells import ChangedPart, RecentChanges, changed_parts
 
-SHOWN_S: Final = 2.0
+HIGHLIGHT_S: Final = 2.0
 
 
 class ChangeMarks:
@@ -28,7 +28,7 @@ class ChangeMarks:
 
         `seen` holds each visible partition as its currently displayed topic and its index.
         """
-        until = self._monotonic() + SHOWN_S
+        until = self._monotonic() + HIGHLIGHT_S
         for before, index in seen:
             after = topics.get(before.name)
             if after is None or after is before or after.table == before.table:

@@ -8,22 +8,22 @@ from typing import TYPE_CHECKING
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
-from ktui.adapters.changes.reassignments.partition_selection import Running, not_preferred
-from ktui.adapters.changes.reassignments.progress import running_moves
-from ktui.adapters.changes.reassignments.wanted import OFF_BROKER
+from ktui.adapters.changes.reassignments.partition_selection import RunningReassignments, electable_partitions
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.changes.reassignments.wanted import DRAIN_BROKER_LABEL
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.problems.notes import safe_replication_factor
-from ktui.adapters.problems.model import Kind
+from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.selected import Selection
-from ktui.tui.console.asking import on_feed
-from ktui.tui.dialogs.host import PATIENCE_S, DialogHost, show_change
-from ktui.tui.dialogs.opening import fill_in
-from ktui.tui.kinds.brokers import BrokerHere
+from ktui.tui.console.asking import run_on_feed
+from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost, show_change
+from ktui.tui.dialogs.opening import show_change_form
+from ktui.tui.kinds.brokers import SelectedBroker
 from ktui.tui.text.formats import counted, size
 from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 
 async def elect(app: DialogHost, chosen: Selection) -> None:
@@ -37,7 +37,7 @@ async def elect(app: DialogHost, chosen: Selection) -> None:
         app.refuse("Topics have not been loaded yet, or you are not authorized to describe them.")
         return
     if not partitions:
-        partitions = not_preferred(snapshot, chosen.topics or None, broker)
+        partitions = electable_partitions(snapshot, chosen.topics or None, broker)
     if not partitions:
         scope = f" of {', '.join(map(safe, chosen.topics))}" if chosen.topics else ""
         if broker is not None:
@@ -60,7 +60,7 @@ async def move(app: DialogHost, chosen: Selection) -> None:
         moves = await asyncio.to_thread(request.wanted.explicit_moves, notes.append)
         if moves is None:
             moves = request.wanted.plan_moves(
-                app.state.newest, await on_feed(app.state.feed, _fetch_running_reassignments)
+                app.state.newest, await run_on_feed(app.state.feed, _fetch_running_reassignments)
             )
         if notes:
             app.say(safe(notes.pop()))
@@ -71,20 +71,28 @@ async def move(app: DialogHost, chosen: Selection) -> None:
     topics = [*filter(None, map(app.state.newest.topics.get, chosen.topics or chosen.partitions))]
     if {topic.replication_factor for topic in topics} == {1}:
         offered["how replication factor"] = str(max(map(safe_replication_factor, topics)))
-    if (broker := chosen.resource_as(BrokerHere)) is not None:
-        offered |= {"how": OFF_BROKER, "how broker": str(broker.id), "topics": safe(broker.topic or "")}
+    if (broker := chosen.resource_as(SelectedBroker)) is not None:
+        offered |= {
+            "how": DRAIN_BROKER_LABEL,
+            "how broker": str(broker.id),
+            "topics": safe(broker.topic or ""),
+        }
     count = sum(map(len, chosen.partitions.values()))
     fixed_values = {"topics": chosen.partitions} if count else {}
     title = f"Reassign {counted(count, 'partition') if count else 'partitions'}"
     if broker is not None and not (count or broker.topic):
-        is_full = any(problem.about.broker == broker.id for problem in app.state.problems.of(Kind.DISK_FULL))
-        if found := await asyncio.to_thread(first_to_go, app.state.newest, broker.id, is_full=is_full):
+        is_full = any(
+            problem.about.broker == broker.id for problem in app.state.problems.of(ProblemKind.DISK_FULL)
+        )
+        if found := await asyncio.to_thread(
+            largest_movable_topic, app.state.newest, broker.id, is_full=is_full
+        ):
             offered["topics"] = safe(found[0])
             title += f": the largest movable topic uses {size(found[1])} on this broker"
-    await fill_in(app, ReassignOperation(), fixed_values, title, offered=offered, finish=finish)
+    await show_change_form(app, ReassignOperation(), fixed_values, title, offered=offered, finish=finish)
 
 
-def first_to_go(snapshot: ClusterSnapshot, broker: int, *, is_full: bool) -> tuple[str, int] | None:
+def largest_movable_topic(snapshot: ClusterSnapshot, broker: int, *, is_full: bool) -> tuple[str, int] | None:
     """Return the largest topic that can be moved off a broker, with its size in bytes on that broker.
 
     A single topic is suggested only if the disk is full or the broker cannot be emptied. Otherwise return None,
@@ -102,10 +110,10 @@ def first_to_go(snapshot: ClusterSnapshot, broker: int, *, is_full: bool) -> tup
     return max(sizes, key=lambda entry: entry[1], default=None)
 
 
-async def _fetch_running_reassignments(cluster: Cluster) -> Running:
-    return await running_moves(cluster.operator.admin, PATIENCE_S)
+async def _fetch_running_reassignments(cluster: LiveCluster) -> RunningReassignments:
+    return await fetch_reassignments(cluster.operator.admin, PREFETCH_TIMEOUT_S)
 
 
 def _selected_broker_id(chosen: Selection) -> int | None:
-    found = chosen.resource_as(BrokerHere)
+    found = chosen.resource_as(SelectedBroker)
     return None if found is None else found.id

@@ -6,12 +6,12 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.cluster.model import Sizes
+from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.tui.lists.classes import lacking, ranks
-from ktui.tui.lists.ordering import KeyOrder, first_in_order
-from ktui.tui.lists.selection import AllPartitions, PartitionIndex, SomePartitions
+from ktui.tui.lists.classes import out_of_sync_counts, severity_ranks
+from ktui.tui.lists.ordering import KeyOrder, smallest_entries
+from ktui.tui.lists.selection import AllPartitions, PartitionIndex, SelectedPartitions
 from ktui.tui.lists.slices import Steps
 from ktui.tui.views.partitions.rows import SIZE
 
@@ -20,9 +20,9 @@ OrderEntry = tuple[int, str, int]
 """A sort value, a topic name and a partition index."""
 
 SORTS: Final[dict[str, PartitionSortKey]] = {
-    "health": ranks,
+    "health": severity_ranks,
     "leader": lambda topic: column(topic.table, Column.LEADER),
-    "isr": lambda topic: [-missing for missing in lacking(topic)],
+    "isr": lambda topic: [-missing for missing in out_of_sync_counts(topic)],
     "epoch": lambda topic: [-epoch for epoch in column(topic.table, Column.LEADER_EPOCH)],
 }
 """The sort key of each column, which returns one value per partition of a topic, sorted ascending.
@@ -67,7 +67,7 @@ class OrderedPartitions:
         return OrderedPartitions(self._order, self._sorted_topics, topics)
 
 
-def largest_first(sizes: Sizes, broker: int | None) -> PartitionSortKey:
+def size_sort_key(sizes: DiskSizes, broker: int | None) -> PartitionSortKey:
     """Return a sort key that puts the largest partitions first, and unknown sizes after empty partitions.
 
     The sizes are those of the replicas on `broker`, or of the leaders if it is None.
@@ -85,14 +85,14 @@ def largest_first(sizes: Sizes, broker: int | None) -> PartitionSortKey:
     return key
 
 
-def ordered(
+def sort_partitions(
     index: PartitionIndex, topics: TopicMap, order: str | PartitionSortKey, *, is_reversed: bool
 ) -> Steps[OrderedPartitions]:
     """Incrementally sort the partitions of an index by a column of `SORTS` or by a key function."""
     batches = _sort_entry_batches(
         index, SORTS[order] if isinstance(order, str) else order, -1 if is_reversed else 1
     )
-    found: list[OrderEntry] = yield from first_in_order(batches)
+    found: list[OrderEntry] = yield from smallest_entries(batches)
     return OrderedPartitions(KeyOrder([(name, number) for _, name, number in found]), topics, topics)
 
 
@@ -115,6 +115,6 @@ def _partitions_by_topic(index: PartitionIndex) -> Iterator[tuple[Topic, Iterabl
     if isinstance(index, AllPartitions):
         for topic in index.topics:
             yield topic, range(topic.partition_count)
-    elif isinstance(index, SomePartitions):
+    elif isinstance(index, SelectedPartitions):
         for part in index.parts:
             yield from zip(part.topics, part.indexes, strict=True)

@@ -6,7 +6,7 @@ from collections.abc import Collection, Hashable
 from dataclasses import field, replace
 from typing import Final
 
-from ktui.adapters.cluster.model import Sizes
+from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.cluster.topics import Topic
 from ktui.frozen import frozen
@@ -21,12 +21,12 @@ from ktui.tui.cells.partition_cells import (
     min_isr_cell,
     replicas_cell,
 )
-from ktui.tui.cells.rates import RateLook
+from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.lists.selection import PartitionIndex
 from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 SIZE: Final = "size"
 
@@ -44,13 +44,13 @@ def columns(spark_width: int, name_width: int = 60) -> tuple[ColumnSpec, ...]:
         ColumnSpec("isr", "ISR", 5, Align.RIGHT),
         ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=1),
         ColumnSpec("epoch", "EPOCH", 6, Align.RIGHT, rank=1, leaves=min(7, max(0, name_width - 16))),
-        rates.column(spark_width),
+        rates.message_rate_column(spark_width),
         ColumnSpec(SIZE, "SIZE", 6, Align.RIGHT, min_width=5),
         ColumnSpec("health", "HEALTH", 16),
     )
 
 
-def of_one_topic(spark_width: int) -> tuple[ColumnSpec, ...]:
+def single_topic_columns(spark_width: int) -> tuple[ColumnSpec, ...]:
     """Return the partition columns without the topic name.
 
     The size column is dropped early, because offset columns may follow and matter more.
@@ -63,16 +63,16 @@ CHANGED_SIGN: Final = "~"
 
 
 @frozen
-class PartitionLook:
+class PartitionRowContext:
     """The data and options needed to render partition rows, besides the partitions themselves."""
 
     states: BrokerStates = field(default_factory=BrokerStates)
     changes: RecentChanges = field(default_factory=RecentChanges)
     with_topic: bool = True
-    rates: RateLook = field(default_factory=RateLook)
+    rates: RateRenderer = field(default_factory=RateRenderer)
     marks: Collection[Hashable] = frozenset()
     """The keys of the marked rows."""
-    sizes: Sizes = field(default_factory=Sizes)
+    sizes: DiskSizes = field(default_factory=DiskSizes)
     broker: int | None = None
     """The broker whose replica sizes are shown, or None to show the size on each leader."""
 
@@ -80,7 +80,9 @@ class PartitionLook:
 class PartitionRows:
     """A table model that builds partition rows on demand from a partition index."""
 
-    def __init__(self, index: PartitionIndex, look: PartitionLook, *, is_reversed: bool = False) -> None:
+    def __init__(
+        self, index: PartitionIndex, look: PartitionRowContext, *, is_reversed: bool = False
+    ) -> None:
         self.index = index
         self._context = look
         self._is_reversed = is_reversed
@@ -105,24 +107,24 @@ class PartitionRows:
         return self.index.count - 1 - row if row is not None and self._is_reversed else row
 
 
-def partition_row(topic: Topic, partition: Partition, look: PartitionLook) -> Row:
+def partition_row(topic: Topic, partition: Partition, look: PartitionRowContext) -> Row:
     """Build the table row for one partition."""
     changed = look.changes.for_partition(topic.name, partition.index)
     broker_id = partition.leader if look.broker is None else look.broker
     size_bytes = look.sizes.of_replica(broker_id, topic.name, partition.index)
     cells = (
-        Run(str(partition.index)),
+        TextRun(str(partition.index)),
         leader_cell(partition, changed),
         replicas_cell(partition, look.states),
         isr_cell(partition, changed),
         min_isr_cell(topic),
         epoch_cell(partition),
         look.rates.cell((topic.name, partition.index)),
-        Run(size(size_bytes), Tone.NORMAL if size_bytes else Tone.MUTED),
+        TextRun(size(size_bytes), Tone.NORMAL if size_bytes else Tone.MUTED),
         health_cell(topic, partition),
     )
     symbol = CHANGED_SIGN if changed else ""
     if not look.with_topic:
         return Row(partition.index, cells, sign=symbol, marked=partition.index in look.marks)
     key = (topic.name, partition.index)
-    return Row(key, (Run(safe(topic.name)), *cells), sign=symbol, marked=key in look.marks)
+    return Row(key, (TextRun(safe(topic.name)), *cells), sign=symbol, marked=key in look.marks)

@@ -11,31 +11,31 @@ from textual import on
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.aliases import method_aliases
-from ktui.tui.actions.page_stack import Place, ScreenName
-from ktui.tui.actions.selected import Selection, by_topic
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selected import Selection, group_by_topic
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.rates import OF_PARTITIONS
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.brokers import BrokerHere
+from ktui.tui.kinds.brokers import SelectedBroker
 from ktui.tui.lists import questions as partition_questions
-from ktui.tui.lists.kept_order import KeptOrder
+from ktui.tui.lists.kept_order import CachedOrder
 from ktui.tui.lists.ordering import LIMIT
-from ktui.tui.lists.questions import PartitionQuestion
-from ktui.tui.lists.selection import AllPartitions, PartitionIndex, PartitionsKept, TopicsKept
+from ktui.tui.lists.questions import BrokerPartitionFilter
+from ktui.tui.lists.selection import AllPartitions, PartitionIndex, PartitionSelector, TopicSelector
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import counted, number
 from ktui.tui.text.verdict import NO_TOPICS
 from ktui.tui.views.brokers import rows as brokers
 from ktui.tui.views.help_page import HEALTH, REPLICAS, HelpPage
-from ktui.tui.views.messages import Go
+from ktui.tui.views.messages import Navigate
 from ktui.tui.views.partitions import rows as partitions
 from ktui.tui.views.partitions.change_marks import ChangeMarks
-from ktui.tui.views.partitions.orders import GREATEST_FIRST, OrderedPartitions, largest_first, ordered
+from ktui.tui.views.partitions.orders import GREATEST_FIRST, OrderedPartitions, size_sort_key, sort_partitions
 from ktui.tui.views.partitions.rows import SIZE
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone, line
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone, line
 
 
 @method_aliases(
@@ -53,18 +53,18 @@ class PartitionTableView(TableView):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self._change_marks = ChangeMarks(state.monotonic)
-        self._name_selector: TopicsKept | None = None
+        self._name_selector: TopicSelector | None = None
         self._name_selector_text = ""
         self._stays_on_top = False
-        self._selector: PartitionsKept | None = None
+        self._selector: PartitionSelector | None = None
         self._selector_key: Hashable = None
-        self._order: KeptOrder[OrderedPartitions] = KeptOrder(state.monotonic)
+        self._order: CachedOrder[OrderedPartitions] = CachedOrder(state.monotonic)
 
     def filter_key(self) -> Hashable:
         """Return a comparable value that identifies the current partition filter, or None to list all partitions."""
         raise NotImplementedError
 
-    def create_selector(self) -> PartitionsKept:
+    def create_selector(self) -> PartitionSelector:
         """Create the selector that applies the current partition filter."""
         raise NotImplementedError
 
@@ -86,17 +86,17 @@ class PartitionTableView(TableView):
         column, is_descending = self.sort
         if column != "topic":
             unsorted = index
-            key = largest_first(snapshot.sizes, self.size_broker) if column == SIZE else column
+            key = size_sort_key(snapshot.sizes, self.size_broker) if column == SIZE else column
             index = yield from self._order.order(
                 # Including the count forces an immediate re-sort when the set of partitions changes.
                 (self.sort, self.name_filter.text, filter_key, unsorted.count),
                 topics,
                 snapshot.sizes.revision if column == SIZE else 0,
-                lambda: ordered(unsorted, topics, key, is_reversed=is_descending),
+                lambda: sort_partitions(unsorted, topics, key, is_reversed=is_descending),
             )
             is_descending = False
         self._change_marks.compare(self._visible_partitions(), snapshot.topics)
-        context = partitions.PartitionLook(
+        context = partitions.PartitionRowContext(
             BrokerStates.from_snapshot(snapshot),
             self._change_marks.current(),
             rates=self.state.rate_renderer(self.spark_width, self._visible_keys),
@@ -114,7 +114,7 @@ class PartitionTableView(TableView):
         if text != self._name_selector_text or self._name_selector is None:
             matches = self.name_filter.matches
             self._name_selector, self._name_selector_text = (
-                TopicsKept(lambda topic: matches(topic.name)),
+                TopicSelector(lambda topic: matches(topic.name)),
                 text,
             )
         return (yield from self._name_selector.select(topics))
@@ -162,7 +162,7 @@ class PartitionTableView(TableView):
 
     def run_command(self, name: str) -> None:
         if name == "describe":
-            self.post_message(Go(Place(ScreenName.TOPIC, self.current_topic(), "configuration")))
+            self.post_message(Navigate(Location(ScreenName.TOPIC, self.current_topic(), "configuration")))
         else:
             super().run_command(name)
 
@@ -171,7 +171,7 @@ class PartitionTableView(TableView):
         """Open the topic of the selected partition."""
         event.stop()
         if isinstance(event.key, tuple):
-            self.post_message(Go(Place(ScreenName.TOPIC, event.key[0])))
+            self.post_message(Navigate(Location(ScreenName.TOPIC, event.key[0])))
 
     def current_topic(self) -> str | None:
         """Return the topic of the partition under the cursor, or None if there is no row."""
@@ -182,7 +182,7 @@ class PartitionTableView(TableView):
         """Return the marked partitions, or the partition under the cursor if none is marked."""
         keys = self.effective_marks or {self.table.cursor_key}
         return Selection(
-            partitions=by_topic(key for key in keys if isinstance(key, tuple)),
+            partitions=group_by_topic(key for key in keys if isinstance(key, tuple)),
             is_marked=bool(self.effective_marks),
         )
 
@@ -217,16 +217,16 @@ class PartitionsView(PartitionTableView):
         """Return a key for the problems-only filter if it is on, or None to list all partitions."""
         return "troubled" if self._problems_only else None
 
-    def create_selector(self) -> PartitionsKept:
+    def create_selector(self) -> PartitionSelector:
         """Create a selector for the unhealthy partitions."""
-        return partition_questions.troubled_only()
+        return partition_questions.unhealthy_partition_selector()
 
     def title(self) -> Line:
-        name = Run("Partitions", Tone.TITLE)
+        name = TextRun("Partitions", Tone.TITLE)
         if not self.state.snapshot.is_loaded:
-            return (name, Run("  not loaded", Tone.MUTED))
-        count = Run(self.count_text(self.table.model), Tone.MUTED)
-        only = (Run("  problems only", Tone.ACCENT),) if self._problems_only else ()
+            return (name, TextRun("  not loaded", Tone.MUTED))
+        count = TextRun(self.count_text(self.table.model), Tone.MUTED)
+        only = (TextRun("  problems only", Tone.ACCENT),) if self._problems_only else ()
         return (name, count, *only)
 
     def empty_text(self, model: RowModel) -> str:
@@ -248,7 +248,7 @@ class PartitionsView(PartitionTableView):
             super().run_command(name)
 
 
-class BrokerView(PartitionTableView):
+class BrokerPartitionsView(PartitionTableView):
     """The page of one broker, which lists the partitions that have a replica on it."""
 
     ABOUT = HelpPage(
@@ -266,12 +266,12 @@ class BrokerView(PartitionTableView):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self._broker = -1
-        self._partition_filter = PartitionQuestion.ALL
+        self._partition_filter = BrokerPartitionFilter.ALL
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Show the broker that `place` names. If it is a different broker, reset the filters, marks and sort order."""
         if isinstance(place.subject, int) and place.subject != self._broker:
-            self._broker, self._partition_filter = place.subject, PartitionQuestion.ALL
+            self._broker, self._partition_filter = place.subject, BrokerPartitionFilter.ALL
             self.marks = frozenset()
             self.sort, self._stays_on_top = (self._default_sort_column(place.subject), False), True
             self.set_filter("")
@@ -296,43 +296,46 @@ class BrokerView(PartitionTableView):
         """Return the broker ID and the active filter, which together determine the listed partitions."""
         return (self._broker, self._partition_filter)
 
-    def create_selector(self) -> PartitionsKept:
+    def create_selector(self) -> PartitionSelector:
         """Create a selector for the broker's partitions that pass the active filter."""
-        return partition_questions.on_broker(self._broker, self._partition_filter)
+        return partition_questions.broker_partition_selector(self._broker, self._partition_filter)
 
-    def history_location(self) -> Place | None:
+    def history_location(self) -> Location | None:
         """Return the location of this broker's events."""
-        return Place(ScreenName.EVENTS, self._broker)
+        return Location(ScreenName.EVENTS, self._broker)
 
     def title(self) -> Line:
-        name = Run(f"Broker {self._broker}", Tone.TITLE)
+        name = TextRun(f"Broker {self._broker}", Tone.TITLE)
         broker = self.state.snapshot.broker(self._broker)
         if broker is None:
-            return (name, Run("  not found in this cluster", Tone.WARN))
+            return (name, TextRun("  not found in this cluster", Tone.WARN))
         state = brokers.state_cell(broker, self.state.now())
-        address = Run(f"  {brokers.address(broker)}  ", Tone.MUTED)
+        address = TextRun(f"  {brokers.broker_address(broker)}  ", Tone.MUTED)
         count = counted(self.table.model.count, "partition")
         only = {
-            PartitionQuestion.ALL: "",
-            PartitionQuestion.LEADERS: ", as leader",
-            PartitionQuestion.OUT_OF_SYNC: ", out of sync",
+            BrokerPartitionFilter.ALL: "",
+            BrokerPartitionFilter.LEADERS: ", as leader",
+            BrokerPartitionFilter.OUT_OF_SYNC: ", out of sync",
         }[self._partition_filter]
-        tone = Tone.MUTED if self._partition_filter is PartitionQuestion.ALL else Tone.ACCENT
+        tone = Tone.MUTED if self._partition_filter is BrokerPartitionFilter.ALL else Tone.ACCENT
         return line(
-            name, address, *([state] if isinstance(state, Run) else state), Run(f"  {count}{only}", tone)
+            name,
+            address,
+            *([state] if isinstance(state, TextRun) else state),
+            TextRun(f"  {count}{only}", tone),
         )
 
     def empty_text(self, model: RowModel) -> str:
         snapshot = self.state.snapshot
         if snapshot.is_loaded and self.name_filter.is_empty and not snapshot.sees_no_topic:
             messages = {
-                PartitionQuestion.ALL: "No partition has a replica on this broker.",
-                PartitionQuestion.LEADERS: "This broker leads no partitions.",
-                PartitionQuestion.OUT_OF_SYNC: "Every replica on this broker is in sync.",
+                BrokerPartitionFilter.ALL: "No partition has a replica on this broker.",
+                BrokerPartitionFilter.LEADERS: "This broker leads no partitions.",
+                BrokerPartitionFilter.OUT_OF_SYNC: "Every replica on this broker is in sync.",
             }
             if (
                 snapshot.topics.health.without_replicas
-                and self._partition_filter is not PartitionQuestion.LEADERS
+                and self._partition_filter is not BrokerPartitionFilter.LEADERS
             ):
                 return "Replicas are unknown: the server does not list them."
             return messages[self._partition_filter]
@@ -345,20 +348,22 @@ class BrokerView(PartitionTableView):
 
     def run_command(self, name: str) -> None:
         if name == "describe":
-            self.post_message(Go(Place(ScreenName.BROKER_SETTINGS, self._broker)))
+            self.post_message(Navigate(Location(ScreenName.BROKER_SETTINGS, self._broker)))
             return
         requested = {
-            "leaders-only": PartitionQuestion.LEADERS,
-            "out-of-sync": PartitionQuestion.OUT_OF_SYNC,
+            "leaders-only": BrokerPartitionFilter.LEADERS,
+            "out-of-sync": BrokerPartitionFilter.OUT_OF_SYNC,
         }.get(name)
         if requested is None:
             super().run_command(name)
             return
-        self._partition_filter = PartitionQuestion.ALL if self._partition_filter is requested else requested
+        self._partition_filter = (
+            BrokerPartitionFilter.ALL if self._partition_filter is requested else requested
+        )
         self.rebuild_from_start()
 
     def current_selection(self) -> Selection:
         """Return the broker with its marked partitions, or with the topic under the cursor if none is marked."""
         if self.effective_marks:
-            return replace(super().current_selection(), thing=BrokerHere(self._broker))
-        return Selection(thing=BrokerHere(self._broker, self.current_topic()))
+            return replace(super().current_selection(), thing=SelectedBroker(self._broker))
+        return Selection(thing=SelectedBroker(self._broker, self.current_topic()))

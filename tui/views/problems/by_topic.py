@@ -9,20 +9,20 @@ from typing import Final
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
+from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
-from ktui.tui.cells.partition_cells import BrokerStates, consequence
-from ktui.tui.lists.classes import not_well, of_class
-from ktui.tui.lists.selection import TopicsKept
+from ktui.tui.cells.partition_cells import BrokerStates, describe_impact
+from ktui.tui.lists.classes import partitions_in_class, unhealthy_partition_indexes
+from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.slices import Steps
-from ktui.tui.lists.topic_order import OrderedTopics, health_order, ordered
+from ktui.tui.lists.topic_order import OrderedTopics, health_sort_key, sort_topics
 from ktui.tui.text.formats import number, rate
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import CLASS_TONE, CLASS_WORD
-from ktui.tui.views.problems.rows import MOVING_WORD
-from ktui.tui.views.topics.readers import NOT_KNOWN, Readers
+from ktui.tui.text.words import CLASS_TONE, PARTITION_CLASS_LABELS
+from ktui.tui.views.problems.rows import REASSIGNING_LABEL
+from ktui.tui.views.topics.readers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 22, grow=True, min_width=18, max_width=40, holds_names=True),
@@ -35,29 +35,29 @@ COLUMNS: Final = (
 )
 
 
-def troubled_topics() -> TopicsKept:
+def unhealthy_topic_selector() -> TopicSelector:
     """Create a selector for the topics that have unhealthy or reassigning partitions."""
-    return TopicsKept(lambda topic: topic.health.troubled > 0 or topic.health.moving > 0)
+    return TopicSelector(lambda topic: topic.health.troubled > 0 or topic.health.moving > 0)
 
 
-def by_topic(topics: TopicMap) -> Steps[OrderedTopics]:
+def sort_by_health(topics: TopicMap) -> Steps[OrderedTopics]:
     """Incrementally sort the given unhealthy topics, worst first."""
-    return (yield from ordered(topics, health_order, is_reversed=False))
+    return (yield from sort_topics(topics, health_sort_key, is_reversed=False))
 
 
 @frozen
-class TopicProblemLook:
+class TopicProblemContext:
     """The data needed to render the rows of unhealthy topics, besides the topics themselves."""
 
     states: BrokerStates = field(default_factory=BrokerStates)
-    rates: RatesView = EMPTY_VIEW
-    readers: Readers = NOT_KNOWN
+    rates: RatesSnapshot = EMPTY_RATES
+    readers: ConsumerIndex = UNKNOWN_CONSUMERS
 
 
 class TopicProblemRows:
     """A table model with one row per unhealthy topic, keyed by topic name."""
 
-    def __init__(self, index: OrderedTopics, look: TopicProblemLook) -> None:
+    def __init__(self, index: OrderedTopics, look: TopicProblemContext) -> None:
         self.index = index
         self._context = look
 
@@ -69,48 +69,50 @@ class TopicProblemRows:
         topic = self.index.at(index)
         if topic is None:
             name = self.index.name_at(index)
-            return Row(name, (Run(safe(name)), Run("deleted", Tone.MUTED)), Tone.MUTED)
+            return Row(name, (TextRun(safe(name)), TextRun("deleted", Tone.MUTED)), Tone.MUTED)
         return _topic_row(topic, self._context)
 
     def index_of(self, key: Hashable) -> int | None:
         return self.index.row_of(key) if isinstance(key, str) else None
 
 
-def _topic_row(topic: Topic, context: TopicProblemLook) -> Row:
+def _topic_row(topic: Topic, context: TopicProblemContext) -> Row:
     """Build the table row for a topic with unhealthy or reassigning partitions."""
     if topic.health.troubled:
         state, in_sync, impact = _describe_worst_partition(topic, context.states)
         count = topic.health.of_class(topic.health.worst)
     else:
-        state, in_sync, impact = Run(MOVING_WORD, Tone.MUTED), Run(""), "planned"
+        state, in_sync, impact = TextRun(REASSIGNING_LABEL, Tone.MUTED), TextRun(""), "planned"
         count = topic.health.moving
     per_s = context.rates.per_s(topic.name)
     cells = (
-        Run(safe(topic.name), Tone.TITLE if state.tone is Tone.BAD else Tone.NORMAL),
+        TextRun(safe(topic.name), Tone.TITLE if state.tone is Tone.BAD else Tone.NORMAL),
         state,
-        Run(f"{number(count)} of {number(topic.partition_count)}"),
+        TextRun(f"{number(count)} of {number(topic.partition_count)}"),
         in_sync,
-        Run(impact),
-        Run(rate(per_s), Tone.NORMAL if per_s else Tone.MUTED),
+        TextRun(impact),
+        TextRun(rate(per_s), Tone.NORMAL if per_s else Tone.MUTED),
         context.readers.cell(topic),
     )
     return Row(topic.name, cells)
 
 
-def _describe_worst_partition(topic: Topic, states: BrokerStates) -> tuple[Run, Run, str]:
+def _describe_worst_partition(topic: Topic, states: BrokerStates) -> tuple[TextRun, TextRun, str]:
     """Return the topic's worst health class, the smallest ISR in that class, and a description of the impact."""
     health_class = topic.health.worst
     indexes = list(
-        not_well(topic) if health_class is PartitionClass.UNDER_REPLICATED else of_class(topic, health_class)
+        unhealthy_partition_indexes(topic)
+        if health_class is PartitionClass.UNDER_REPLICATED
+        else partitions_in_class(topic, health_class)
     )
     if not indexes:
-        return Run(CLASS_WORD[health_class], CLASS_TONE[health_class]), Run(""), ""
+        return TextRun(PARTITION_CLASS_LABELS[health_class], CLASS_TONE[health_class]), TextRun(""), ""
     worst = min(
         (partition_at(topic.table, index) for index in indexes), key=lambda partition: len(partition.isr)
     )
     in_sync = 0 if health_class is PartitionClass.OFFLINE else len(worst.isr)
     return (
-        Run(CLASS_WORD[health_class], CLASS_TONE[health_class]),
-        Run(f"{in_sync} of {len(worst.replicas)}"),
-        consequence(worst, health_class, states, topic.name),
+        TextRun(PARTITION_CLASS_LABELS[health_class], CLASS_TONE[health_class]),
+        TextRun(f"{in_sync} of {len(worst.replicas)}"),
+        describe_impact(worst, health_class, states, topic.name),
     )

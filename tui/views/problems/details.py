@@ -6,64 +6,64 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.problems.book import ProblemsView
-from ktui.adapters.problems.model import Kind, Problem
+from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.problems.model import Problem, ProblemKind
 from ktui.tui.cells.loss_lines import loss_line
-from ktui.tui.lists.damage import Damage, Loss
-from ktui.tui.problems.lines import HintOf, consequences, next_line, short_lines
-from ktui.tui.problems.words import SEVERITY_TONE, what
+from ktui.tui.lists.damage import ImpactLevel, PartitionImpact
+from ktui.tui.problems.lines import HintLookup, impact_lines, next_step_line, problem_summary_lines
+from ktui.tui.problems.words import SEVERITY_TONE, problem_title
 from ktui.tui.text.formats import age, counted
-from ktui.tui.text.times import Times
-from ktui.tui.views.brokers.rows import whereabouts
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.brokers.rows import address_and_rack
 from ktui.tui.views.detailed_table import heading
-from ktui.tui.views.problems.felt import Users, felt_lines
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.tui.views.problems.felt import KnownClients, affected_client_lines
+from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import wrap_line
 
-FOLLOW: Final = 12
+MAX_CAUSED_PROBLEMS: Final = 12
 """The maximum number of problems that are listed as caused by the selected one."""
-_INDENT: Final = Run("   ")
+_INDENT: Final = TextRun("   ")
 
 
-def head_line(problem: Problem, snapshot: ClusterSnapshot, now: float, width: int) -> Line:
+def problem_heading(problem: Problem, snapshot: ClusterSnapshot, now: float, width: int) -> Line:
     """Format the heading of the details, such as `─ broker 3 is missing  for 9s   127.0.0.1:26796, rack r3 ───`."""
     since = "" if problem.since is None or problem.is_at_least else f"  for {age(now - problem.since)}"
     broker = None if problem.about.broker is None else snapshot.broker(problem.about.broker)
-    broker_info = "" if broker is None else f"   {whereabouts(broker)}"
-    title = Run(f"{what(problem)}{since}", SEVERITY_TONE[problem.severity])
-    return heading((title, Run(broker_info.rstrip(), Tone.MUTED)), width)
+    broker_info = "" if broker is None else f"   {address_and_rack(broker)}"
+    title = TextRun(f"{problem_title(problem)}{since}", SEVERITY_TONE[problem.severity])
+    return heading((title, TextRun(broker_info.rstrip(), Tone.MUTED)), width)
 
 
 def detail_lines(
     problem: Problem,
-    problems: ProblemsView,
+    problems: ProblemsSnapshot,
     snapshot: ClusterSnapshot,
-    damage: Damage,
-    users: Users,
-    key: HintOf,
+    damage: PartitionImpact,
+    users: KnownClients,
+    key: HintLookup,
     width: int,
-    times: Times,
+    times: TimeFormatter,
 ) -> Iterator[Line]:
     """Yield lines with a problem's impact, the affected clients, the problems that it causes, and the next step.
 
     `damage` is the impact on the partitions of the broker that the problem is about.
     """
     text_width = width - len(_INDENT.text) - 1
-    impact = list(consequences(problem, snapshot, times, text_width))
-    if damage.of and problem.kind is not Kind.CLUSTER_UNREACHABLE:
-        impact = [loss_line(damage, level, text_width) for level in Loss if level in damage.of]
-    for line in (*impact, *felt_lines(problem, damage, users)):
+    impact = list(impact_lines(problem, snapshot, times, text_width))
+    if damage.of and problem.kind is not ProblemKind.CLUSTER_UNREACHABLE:
+        impact = [loss_line(damage, level, text_width) for level in ImpactLevel if level in damage.of]
+    for line in (*impact, *affected_client_lines(problem, damage, users)):
         yield from _wrap_and_indent(line, text_width)
     if caused := [other for other in problems.problems if other.explained_by == problem.key]:
         yield ()
         yield (
             _INDENT,
-            Run(f"Causes {counted(len(caused), 'other problem')}", Tone.MUTED),
+            TextRun(f"Causes {counted(len(caused), 'other problem')}", Tone.MUTED),
         )
-        for line in short_lines(caused[:FOLLOW], text_width, key):
+        for line in problem_summary_lines(caused[:MAX_CAUSED_PROBLEMS], text_width, key):
             yield (_INDENT, *line)
     yield ()
-    yield from _wrap_and_indent(next_line(problem, snapshot, key, text_width), text_width)
+    yield from _wrap_and_indent(next_step_line(problem, snapshot, key, text_width), text_width)
 
 
 def _wrap_and_indent(line: Line, width: int) -> Sequence[Line]:

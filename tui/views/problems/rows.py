@@ -10,20 +10,20 @@ from itertools import accumulate
 from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.cluster.health import ALL_WELL, PartitionClass
+from ktui.adapters.cluster.health import ALL_HEALTHY, PartitionClass
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.frozen import frozen
-from ktui.tui.cells.partition_cells import BrokerStates, blame, isr_cell, min_isr_cell, replicas_cell
-from ktui.tui.lists.classes import WELL, of_class, ranks
+from ktui.tui.cells.partition_cells import BrokerStates, describe_cause, isr_cell, min_isr_cell, replicas_cell
+from ktui.tui.lists.classes import HEALTHY_RANK, partitions_in_class, severity_ranks
 from ktui.tui.lists.ordering import LIMIT
-from ktui.tui.lists.selection import PartitionsKept, SomePartitions
+from ktui.tui.lists.selection import PartitionSelector, SelectedPartitions
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import UNKNOWN, age
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import CLASS_TONE, CLASS_WORD
+from ktui.tui.text.words import CLASS_TONE, PARTITION_CLASS_LABELS
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("class", "PROBLEM", 16),
@@ -42,19 +42,21 @@ WORST_FIRST: Final = (
     PartitionClass.AT_MIN_ISR,
     PartitionClass.UNDER_REPLICATED,
 )
-MOVING_WORD: Final = "reassigning"
+REASSIGNING_LABEL: Final = "reassigning"
 
 
-class ProblemSearch:
+class UnhealthyPartitionSearch:
     """A search for unhealthy and reassigning partitions that reuses its results for unchanged chunks of topics."""
 
     def __init__(self) -> None:
         self._selectors = {health_class: _selector_for_class(health_class) for health_class in WORST_FIRST}
-        self._moving = PartitionsKept(_healthy_reassigning_partitions, lambda chunk: chunk.health.moving > 0)
+        self._moving = PartitionSelector(
+            _healthy_reassigning_partitions, lambda chunk: chunk.health.moving > 0
+        )
 
-    def find(self, topics: TopicMap, limit: int = LIMIT) -> Steps[ProblemList]:
+    def find(self, topics: TopicMap, limit: int = LIMIT) -> Steps[UnhealthyPartitions]:
         """Incrementally find up to `limit` unhealthy or reassigning partitions, worst first."""
-        groups: list[tuple[PartitionClass | None, SomePartitions]] = []
+        groups: list[tuple[PartitionClass | None, SelectedPartitions]] = []
         remaining = limit
         for health_class, selector in (*self._selectors.items(), (None, self._moving)):
             if remaining <= 0:
@@ -63,20 +65,20 @@ class ProblemSearch:
             if found.count:
                 groups.append((health_class, found))
             remaining -= found.count
-        return ProblemList(tuple(groups), limit)
+        return UnhealthyPartitions(tuple(groups), limit)
 
 
-def _selector_for_class(health_class: PartitionClass) -> PartitionsKept:
+def _selector_for_class(health_class: PartitionClass) -> PartitionSelector:
     """Create a selector for the partitions in one health class."""
 
     def pick(topic: Topic) -> Iterable[int]:
         """Return the indexes of the topic's partitions that are in the health class."""
-        if topic.health is ALL_WELL or not topic.health.of_class(health_class):
+        if topic.health is ALL_HEALTHY or not topic.health.of_class(health_class):
             return ()
-        return of_class(topic, health_class)
+        return partitions_in_class(topic, health_class)
 
-    return PartitionsKept(
-        pick, lambda chunk: chunk.health is not ALL_WELL and chunk.health.of_class(health_class) > 0
+    return PartitionSelector(
+        pick, lambda chunk: chunk.health is not ALL_HEALTHY and chunk.health.of_class(health_class) > 0
     )
 
 
@@ -84,18 +86,22 @@ def _healthy_reassigning_partitions(topic: Topic) -> Iterable[int]:
     """Return the indexes of the topic's partitions that are being reassigned and are otherwise healthy."""
     if not topic.moving:
         return ()
-    severities = ranks(topic)
-    return (index for index in sorted(topic.moving) if index < len(severities) and severities[index] == WELL)
+    severities = severity_ranks(topic)
+    return (
+        index
+        for index in sorted(topic.moving)
+        if index < len(severities) and severities[index] == HEALTHY_RANK
+    )
 
 
 @dataclass(frozen=True, eq=False)
-class ProblemList:
+class UnhealthyPartitions:
     """A list of partitions grouped by health class, worst first.
 
     The class None holds the partitions that are only being reassigned.
     """
 
-    groups: tuple[tuple[PartitionClass | None, SomePartitions], ...] = ()
+    groups: tuple[tuple[PartitionClass | None, SelectedPartitions], ...] = ()
     limit: int = LIMIT
 
     @cached_property
@@ -130,7 +136,7 @@ class ProblemList:
 
 
 @frozen
-class ProblemLook:
+class PartitionProblemContext:
     """The data needed to render the rows of unhealthy partitions, besides the partitions themselves."""
 
     states: BrokerStates = field(default_factory=BrokerStates)
@@ -138,10 +144,10 @@ class ProblemLook:
     now: float = 0.0
 
 
-class ProblemRows:
+class PartitionProblemRows:
     """A table model with one row per unhealthy partition, keyed by `(topic, partition)`."""
 
-    def __init__(self, problems: ProblemList, look: ProblemLook) -> None:
+    def __init__(self, problems: UnhealthyPartitions, look: PartitionProblemContext) -> None:
         self.problems = problems
         self._context = look
 
@@ -155,19 +161,19 @@ class ProblemRows:
         key = (topic.name, number)
         since = self._context.since.get(key)
         if health_class is None:
-            name, cause = Run(MOVING_WORD, Tone.MUTED), "planned"
+            name, cause = TextRun(REASSIGNING_LABEL, Tone.MUTED), "planned"
         else:
-            name = Run(CLASS_WORD[health_class], CLASS_TONE[health_class])
-            cause = blame(partition, health_class, self._context.states, topic.name)
+            name = TextRun(PARTITION_CLASS_LABELS[health_class], CLASS_TONE[health_class])
+            cause = describe_cause(partition, health_class, self._context.states, topic.name)
         cells = (
             name,
-            Run(safe(topic.name)),
-            Run(str(number)),
+            TextRun(safe(topic.name)),
+            TextRun(str(number)),
             replicas_cell(partition, self._context.states),
             isr_cell(partition),
             min_isr_cell(topic),
-            Run(UNKNOWN if since is None else age(self._context.now - since), Tone.MUTED),
-            Run(cause, Tone.MUTED if health_class is None else Tone.NORMAL),
+            TextRun(UNKNOWN if since is None else age(self._context.now - since), Tone.MUTED),
+            TextRun(cause, Tone.MUTED if health_class is None else Tone.NORMAL),
         )
         return Row(key, cells)
 

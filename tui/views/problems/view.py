@@ -8,43 +8,43 @@ from typing import ClassVar, Final
 
 from textual import on
 
-from ktui.adapters.problems.model import Kind, Problem
-from ktui.adapters.typed.durations import duration_ms
-from ktui.tui.actions.command_kinds import NotUnderstood
-from ktui.tui.actions.kinds import helps_at, thing_at
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.adapters.problems.model import Problem, ProblemKind
+from ktui.adapters.typed.durations import parse_duration_ms
+from ktui.tui.actions.command_kinds import CommandError
+from ktui.tui.actions.kinds import resource_at, troubleshooting_commands
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.brokers import BrokerHere
-from ktui.tui.lists.classes import not_well
-from ktui.tui.lists.damage import NO_DAMAGE, DamageSearch
-from ktui.tui.lists.selection import TopicsKept
+from ktui.tui.kinds.brokers import SelectedBroker
+from ktui.tui.lists.classes import unhealthy_partition_indexes
+from ktui.tui.lists.damage import NO_IMPACT, ImpactScanner
+from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.slices import Steps
-from ktui.tui.problems.calm import calm_sentence
-from ktui.tui.problems.places import place_of
-from ktui.tui.problems.verdict import gaps, put_off
+from ktui.tui.problems.calm import no_problems_message
+from ktui.tui.problems.places import problem_location
+from ktui.tui.problems.verdict import format_unknown_areas, snoozed_root_problems
 from ktui.tui.problems.words import next_step
-from ktui.tui.text.faults import MOST_SHOWN
+from ktui.tui.text.faults import MAX_FAILURE_LINES
 from ktui.tui.text.formats import counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import DetailedTableView, heading
 from ktui.tui.views.help_page import HEALTH, REPLICAS, HelpPage
-from ktui.tui.views.messages import Go, Say
+from ktui.tui.views.messages import Navigate, Say
 from ktui.tui.views.problems import by_topic as topic_problems
 from ktui.tui.views.problems import listed
 from ktui.tui.views.problems import rows as problems
-from ktui.tui.views.problems.course import course_lines
-from ktui.tui.views.problems.details import detail_lines, head_line
-from ktui.tui.views.problems.felt import Users
-from ktui.tui.views.topics.readers import ReaderBook
+from ktui.tui.views.problems.course import related_event_lines
+from ktui.tui.views.problems.details import detail_lines, problem_heading
+from ktui.tui.views.problems.felt import KnownClients
+from ktui.tui.views.topics.readers import ConsumerIndexer
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 
-class Shown(Enum):
+class ProblemTableMode(Enum):
     """The table that the Problems screen shows, in the order in which `tab` cycles through them.
 
     Each value is the label of the next mode.
@@ -55,8 +55,8 @@ class Shown(Enum):
     PARTITIONS = "all problems"
 
 
-_MODES: Final = tuple(Shown)
-MOST_DAYS_OFF: Final = 30
+_MODES: Final = tuple(ProblemTableMode)
+MAX_SNOOZE_DAYS: Final = 30
 
 
 class ProblemsView(DetailedTableView):
@@ -87,55 +87,55 @@ class ProblemsView(DetailedTableView):
         "filter": "filter",
         "elect": "elect leaders",
     }
-    FAULTS_SHOWN = MOST_SHOWN
+    FAULTS_SHOWN = MAX_FAILURE_LINES
     COLUMNS = listed.columns(80)
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self._mode = Shown.ALL
-        self._search = problems.ProblemSearch()
-        self._unhealthy_selector = topic_problems.troubled_topics()
-        self._impact_scan: tuple[int | None, DamageSearch] = (None, DamageSearch())
-        self._name_selector: TopicsKept | None = None
-        self._consumers = ReaderBook()
+        self._mode = ProblemTableMode.ALL
+        self._search = problems.UnhealthyPartitionSearch()
+        self._unhealthy_selector = topic_problems.unhealthy_topic_selector()
+        self._impact_scan: tuple[int | None, ImpactScanner] = (None, ImpactScanner())
+        self._name_selector: TopicSelector | None = None
+        self._consumers = ConsumerIndexer()
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        if self._mode is Shown.ALL:
+        if self._mode is ProblemTableMode.ALL:
             model = self.table.model
             return listed.columns(
-                self.available_width, model.axis if isinstance(model, listed.ListedRows) else ""
+                self.available_width, model.axis if isinstance(model, listed.ProblemListRows) else ""
             )
-        return topic_problems.COLUMNS if self._mode is Shown.TOPICS else problems.COLUMNS
+        return topic_problems.COLUMNS if self._mode is ProblemTableMode.TOPICS else problems.COLUMNS
 
     def set_filter(self, text: str) -> None:
         self._name_selector = None
-        self._search = problems.ProblemSearch()
-        self._unhealthy_selector = topic_problems.troubled_topics()
+        self._search = problems.UnhealthyPartitionSearch()
+        self._unhealthy_selector = topic_problems.unhealthy_topic_selector()
         super().set_filter(text)
 
     def build(self) -> Steps[RowModel]:
         """Incrementally build the table model for the current mode and filter."""
         state, snapshot = self.state, self.state.snapshot
-        if self._mode is Shown.ALL:
-            found = listed.rows_of(state.problems, self.name_filter)
-            return listed.ListedRows(
+        if self._mode is ProblemTableMode.ALL:
+            found = listed.listed_problems(state.problems, self.name_filter)
+            return listed.ProblemListRows(
                 found, self.available_width, state.times, state.now(), state.hint, state.snoozed_until
             )
         topics = snapshot.topics
         if not self.name_filter.is_empty:
             if self._name_selector is None:
                 matches = self.name_filter.matches
-                self._name_selector = TopicsKept(lambda topic: matches(topic.name))
+                self._name_selector = TopicSelector(lambda topic: matches(topic.name))
             topics = yield from self._name_selector.select(topics)
-        if self._mode is Shown.TOPICS:
+        if self._mode is ProblemTableMode.TOPICS:
             unhealthy = yield from self._unhealthy_selector.select(topics)
-            index = yield from topic_problems.by_topic(unhealthy)
+            index = yield from topic_problems.sort_by_health(unhealthy)
             readers = yield from self._consumers.update(state.groups, state.problems, state.connectors)
-            context = topic_problems.TopicProblemLook(self._broker_states, state.rates, readers)
+            context = topic_problems.TopicProblemContext(self._broker_states, state.rates, readers)
             return topic_problems.TopicProblemRows(index, context)
         rows = yield from self._search.find(topics)
-        return problems.ProblemRows(
-            rows, problems.ProblemLook(self._broker_states, snapshot.problem_since, state.now())
+        return problems.PartitionProblemRows(
+            rows, problems.PartitionProblemContext(self._broker_states, snapshot.problem_since, state.now())
         )
 
     @property
@@ -154,46 +154,46 @@ class ProblemsView(DetailedTableView):
         """
         problem, state, width = self._selected_problem, self.state, self.size.width
         if problem is not None:
-            impact = NO_DAMAGE
+            impact = NO_IMPACT
             if (broker := problem.about.broker) is not None and problem.effect.partitions:
                 if self._impact_scan[0] != broker:
-                    self._impact_scan = (broker, DamageSearch(broker))
+                    self._impact_scan = (broker, ImpactScanner(broker))
                 impact = yield from self._impact_scan[1].find(state.snapshot.topics)
             readers = yield from self._consumers.update(state.groups, state.problems, state.connectors)
-            clients = Users(readers, state.groups, state.connectors)
+            clients = KnownClients(readers, state.groups, state.connectors)
             body = detail_lines(
                 problem, state.problems, state.snapshot, impact, clients, state.hint, width, state.times
             )
-            events = course_lines(problem, state.timeline, state.times, state.now(), width)
+            events = related_event_lines(problem, state.timeline, state.times, state.now(), width)
             return (
-                head_line(problem, state.snapshot, state.now(), width),
+                problem_heading(problem, state.snapshot, state.now(), width),
                 *body,
                 *(((), *events) if events else ()),
             )
         topic = state.snapshot.topics.get(self.current_topic() or "")
         if topic is None:
             return ()
-        found = [(topic, index) for index in not_well(topic)]
+        found = [(topic, index) for index in unhealthy_partition_indexes(topic)]
         count_text = f"  {number(len(found))} of {counted(topic.partition_count, 'partition')}"
-        title = heading((Run(safe(topic.name), Tone.TITLE), Run(count_text, Tone.MUTED)), width)
+        title = heading((TextRun(safe(topic.name), Tone.TITLE), TextRun(count_text, Tone.MUTED)), width)
         return (title, *partition_lines(found, self._broker_states, width, self.detail_height - 1))
 
     def title(self) -> Line:
-        name = Run("Problems", Tone.TITLE)
+        name = TextRun("Problems", Tone.TITLE)
         if not self.state.snapshot.is_loaded:
-            return (name, Run("  loading…", Tone.MUTED))
+            return (name, TextRun("  loading…", Tone.MUTED))
         model = self.table.model
-        if isinstance(model, listed.ListedRows):
+        if isinstance(model, listed.ProblemListRows):
             return self._problem_count_title()
-        if isinstance(model, problems.ProblemRows) and model.problems.is_full:
-            return (name, Run(f"  showing only the worst {number(model.count)}", Tone.WARN))
+        if isinstance(model, problems.PartitionProblemRows) and model.problems.is_full:
+            return (name, TextRun(f"  showing only the worst {number(model.count)}", Tone.WARN))
         if isinstance(model, topic_problems.TopicProblemRows) and model.count:
             text = counted(model.count, "topic")
             if self.name_filter.is_empty:
                 text = f"{counted(self.state.snapshot.topics.health.troubled, 'partition')} in {text}"
-            return (name, Run(f"  {text}, worst first", Tone.MUTED))
+            return (name, TextRun(f"  {text}, worst first", Tone.MUTED))
         count = f"{number(model.count)}, worst first" if model.count else "none"
-        return (name, Run(f"  {count}", Tone.MUTED))
+        return (name, TextRun(f"  {count}", Tone.MUTED))
 
     def _problem_count_title(self) -> Line:
         """Format the number of problems for the title, such as `5 problems, worst first`."""
@@ -201,24 +201,28 @@ class ProblemsView(DetailedTableView):
         count = len(view.counted_problems)
         text = counted(count, "problem")
         if not count:
-            all_clear = "No active problems" if put_off(view) else "No problems found"
+            all_clear = "No active problems" if snoozed_root_problems(view) else "No problems found"
             text = f"{all_clear} so far" if view.not_known else all_clear
         order = ", worst first" if count > 1 else ""
-        missing = f"  unknown: {gaps(view)}" if view.not_known else ""
-        return (Run(text, Tone.TITLE), Run(order), Run(missing, Tone.MUTED))
+        missing = f"  unknown: {format_unknown_areas(view)}" if view.not_known else ""
+        return (TextRun(text, Tone.TITLE), TextRun(order), TextRun(missing, Tone.MUTED))
 
     def remarks(self) -> Sequence[Line]:
         """Return the notes next to the title, including a hint about the table that `tab` shows next."""
-        tab_hint = (Run(f"{self.state.key('next-tab')}: {self._mode.value}", Tone.MUTED),)
+        tab_hint = (TextRun(f"{self.state.key('next-tab')}: {self._mode.value}", Tone.MUTED),)
         return (*super().remarks(), tab_hint)
 
     def empty_text(self, model: RowModel) -> str:
         if not self.name_filter.is_empty:
             return super().empty_text(model)
         snapshot = self.state.snapshot
-        if self._mode is not Shown.ALL and self.state.problems.counted_problems and snapshot.knows_topics:
+        if (
+            self._mode is not ProblemTableMode.ALL
+            and self.state.problems.counted_problems
+            and snapshot.knows_topics
+        ):
             return "No partitions have problems."
-        return calm_sentence(snapshot, self.state.problems, elect_key=self.state.hint("elect"))
+        return no_problems_message(snapshot, self.state.problems, elect_key=self.state.hint("elect"))
 
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the available commands, including the suggested next step for the selected problem."""
@@ -233,7 +237,7 @@ class ProblemsView(DetailedTableView):
         return (
             offered
             | {"open", "elect", *([suggested] if suggested else [])}
-            | helps_at(self.current_selection().thing)
+            | troubleshooting_commands(self.current_selection().thing)
             | snooze
         )
 
@@ -243,7 +247,7 @@ class ProblemsView(DetailedTableView):
             self.rebuild_from_start()
         elif name == "put-off" and (problem := self._selected_problem) is not None:
             self.state.snooze(problem)
-            if not problem.is_put_off and problem.kind is Kind.UNCLEAN_ELECTION:
+            if not problem.is_put_off and problem.kind is ProblemKind.UNCLEAN_ELECTION:
                 self.post_message(Say("Dismissed until the next unclean election."))
             elif not problem.is_put_off:
                 self.post_message(
@@ -268,9 +272,9 @@ class ProblemsView(DetailedTableView):
         event.stop()
         problem, topic = self._selected_problem, self.current_topic()
         if problem is not None:
-            self.post_message(Go(place_of(problem)))
+            self.post_message(Navigate(problem_location(problem)))
         elif topic is not None:
-            self.post_message(Go(Place(ScreenName.TOPIC, topic)))
+            self.post_message(Navigate(Location(ScreenName.TOPIC, topic)))
 
     @property
     def _selected_problem(self) -> Problem | None:
@@ -279,26 +283,26 @@ class ProblemsView(DetailedTableView):
         This checks the displayed rows instead of the mode, because the new rows may not be ready after `tab`.
         """
         key: Hashable = self.table.cursor_key
-        is_listed = isinstance(self.table.model, listed.ListedRows)
+        is_listed = isinstance(self.table.model, listed.ProblemListRows)
         return self.state.problems.by_key.get(str(key)) if is_listed and key is not None else None
 
     def current_selection(self) -> Selection:
         """Return the broker, group, connector or topic that the row under the cursor is about."""
         problem = self._selected_problem
-        location = None if problem is None else place_of(problem)
+        location = None if problem is None else problem_location(problem)
         if (
             location is not None
             and location.screen == ScreenName.BROKER
             and isinstance(location.subject, int)
         ):
-            return Selection(thing=BrokerHere(location.subject))
-        resource = thing_at(location, self.cluster_state)
+            return Selection(thing=SelectedBroker(location.subject))
+        resource = resource_at(location, self.cluster_state)
         return super().current_selection() if resource is None else Selection(thing=resource)
 
     def current_topic(self) -> str | None:
         """Return the topic of the row under the cursor, or None if the row is not about a topic."""
         problem, key = self._selected_problem, self.table.cursor_key
-        if isinstance(self.table.model, listed.ListedRows):
+        if isinstance(self.table.model, listed.ProblemListRows):
             return None if problem is None else problem.about.topic
         name = key[0] if isinstance(key, tuple) else key
         return name if isinstance(name, str) else None
@@ -308,17 +312,17 @@ class ProblemsView(DetailedTableView):
         model, visible = self.table.model, self.table.visible_rows
         if isinstance(model, topic_problems.TopicProblemRows):
             return {model.index.name_at(row) for row in visible}
-        if isinstance(model, problems.ProblemRows):
+        if isinstance(model, problems.PartitionProblemRows):
             return {model.problems.at(row)[1].name for row in visible}
         return ()
 
 
 def _parse_snooze_duration(text: str) -> float:
-    """Parse a snooze duration into seconds. Raises `NotUnderstood` if it is invalid or out of range."""
+    """Parse a snooze duration into seconds. Raises `CommandError` if it is invalid or out of range."""
     try:
-        seconds = duration_ms(text) / 1_000
+        seconds = parse_duration_ms(text) / 1_000
     except ValueError:
         seconds = 0
-    if not 1 <= seconds <= MOST_DAYS_OFF * 86_400:
-        raise NotUnderstood(f":snooze requires a duration from 1s to {MOST_DAYS_OFF}d, such as 30m or 2h.")
+    if not 1 <= seconds <= MAX_SNOOZE_DAYS * 86_400:
+        raise CommandError(f":snooze requires a duration from 1s to {MAX_SNOOZE_DAYS}d, such as 30m or 2h.")
     return seconds

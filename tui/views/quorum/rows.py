@@ -6,24 +6,24 @@ from collections.abc import Iterator
 from typing import Final
 
 from ktui.adapters.cluster.model import (
-    AskedController,
     BrokerState,
     ClusterSnapshot,
+    ControllerProbe,
     Mode,
     Quorum,
     QuorumReplica,
 )
-from ktui.adapters.cluster.problems.controllers import controllers
-from ktui.tui.problems.standstill import standstill
-from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, effect_words, next_step, what
+from ktui.adapters.cluster.problems.controllers import check_controllers
+from ktui.tui.problems.standstill import summarize_outage
+from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, describe_effect, next_step, problem_title
 from ktui.tui.text.formats import UNKNOWN, age, number
 from ktui.tui.text.migration import migration_lines
-from ktui.tui.text.quorum_lag import FRESH_S, has_log, majority_sentence
+from ktui.tui.text.quorum_lag import MAX_VOTER_LAG_S, has_current_log, majority_status
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import Times
-from ktui.tui.text.words import CONTROLLER_SIGN, STATE_SIGN, STATE_TONE, STATE_WORD
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.text.words import BROKER_STATE_LABELS, BROKER_STATE_SYMBOLS, CONTROLLER_SYMBOL, STATE_TONE
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone, line
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 
 COLUMNS: Final = (
     ColumnSpec("id", "ID", 5, Align.RIGHT),
@@ -35,15 +35,17 @@ COLUMNS: Final = (
     ColumnSpec("endpoint", "ADDRESS", 22, min_width=15, rank=1),
     ColumnSpec("reason", "NOTE", 30, min_width=20, grow=True, rank=2),
 )
-GONE_SIGN: Final = STATE_SIGN[BrokerState.MISSING]
+MISSING_SYMBOL: Final = BROKER_STATE_SYMBOLS[BrokerState.MISSING]
 
 
-def rows(snapshot: ClusterSnapshot, times: Times | None = None, now: float | None = None) -> list[Row]:
+def rows(
+    snapshot: ClusterSnapshot, times: TimeFormatter | None = None, now: float | None = None
+) -> list[Row]:
     """Return a row for each known controller, and for each broker that observes the metadata log.
 
     Without a leader, the rows are built from direct queries to the controllers.
     """
-    times, now = times or Times(), snapshot.taken_at if now is None else now
+    times, now = times or TimeFormatter(), snapshot.taken_at if now is None else now
     quorum = snapshot.quorum
     if quorum is None:
         return (
@@ -57,7 +59,7 @@ def rows(snapshot: ClusterSnapshot, times: Times | None = None, now: float | Non
     addresses = {broker.id: f"{broker.host}:{broker.port}" for broker in snapshot.brokers if broker.host}
     return [
         _unresponsive_voter_row(unresponsive[replica.id], times, now)
-        if role == "voter" and replica.id in unresponsive and has_log(snapshot, replica) is False
+        if role == "voter" and replica.id in unresponsive and has_current_log(snapshot, replica) is False
         else _replica_row(
             snapshot, replica, role, quorum, addresses.get(replica.id) if role == "observer" else None
         )
@@ -66,7 +68,7 @@ def rows(snapshot: ClusterSnapshot, times: Times | None = None, now: float | Non
     ]
 
 
-def _leaderless_voter_rows(snapshot: ClusterSnapshot, times: Times, now: float) -> Iterator[Row]:
+def _leaderless_voter_rows(snapshot: ClusterSnapshot, times: TimeFormatter, now: float) -> Iterator[Row]:
     """Yield a row for each controller from its own response, for use while the quorum has no leader."""
     for controller in snapshot.controllers:
         yield (
@@ -76,46 +78,52 @@ def _leaderless_voter_rows(snapshot: ClusterSnapshot, times: Times, now: float) 
         )
 
 
-def _unresponsive_voter_row(controller: AskedController, times: Times, now: float) -> Row:
+def _unresponsive_voter_row(controller: ControllerProbe, times: TimeFormatter, now: float) -> Row:
     """Return the row for a controller that is down or unreachable."""
     if controller.answers is None:
-        state, last_seen = Run("unreachable", Tone.WARN), UNKNOWN
+        state, last_seen = TextRun("unreachable", Tone.WARN), UNKNOWN
     elif controller.since is None:
-        state, last_seen = Run("no response", Tone.BAD), UNKNOWN
+        state, last_seen = TextRun("no response", Tone.BAD), UNKNOWN
     else:
         state, last_seen = (
-            Run(f"down for {age(now - controller.since)}", Tone.BAD),
+            TextRun(f"down for {age(now - controller.since)}", Tone.BAD),
             times.clock(controller.since),
         )
-    symbol = Run(GONE_SIGN if controller.answers is False else "", Tone.BAD)
+    symbol = TextRun(MISSING_SYMBOL if controller.answers is False else "", Tone.BAD)
     return _voter_row(
-        controller, state, Run(last_seen, Tone.MUTED), Run(safe(controller.reason or ""), Tone.MUTED), symbol
+        controller,
+        state,
+        TextRun(last_seen, Tone.MUTED),
+        TextRun(safe(controller.reason or ""), Tone.MUTED),
+        symbol,
     )
 
 
-def _responding_voter_row(controller: AskedController) -> Row:
+def _responding_voter_row(controller: ControllerProbe) -> Row:
     """Return the row for a controller that responded directly, with the leader and epoch that it reports."""
     epoch = "" if controller.epoch is None else f"epoch {controller.epoch}"
     if controller.reason is not None:
-        state, note = Run("responding", Tone.GOOD), safe(controller.reason)
+        state, note = TextRun("responding", Tone.GOOD), safe(controller.reason)
     elif controller.leader_id is None:
-        state, note = Run("no leader", Tone.WARN), f"electing, {epoch}"
+        state, note = TextRun("no leader", Tone.WARN), f"electing, {epoch}"
     else:
-        state, note = Run("responding", Tone.GOOD), f"leader {controller.leader_id}, {epoch}"
-    symbol = Run(STATE_SIGN[BrokerState.UP], Tone.GOOD)
-    return _voter_row(controller, state, Run("now", Tone.MUTED), Run(note, Tone.MUTED), symbol)
+        state, note = TextRun("responding", Tone.GOOD), f"leader {controller.leader_id}, {epoch}"
+    symbol = TextRun(BROKER_STATE_SYMBOLS[BrokerState.UP], Tone.GOOD)
+    return _voter_row(controller, state, TextRun("now", Tone.MUTED), TextRun(note, Tone.MUTED), symbol)
 
 
-def _voter_row(controller: AskedController, state: Run, last_seen: Run, note: Run, symbol: Run) -> Row:
+def _voter_row(
+    controller: ControllerProbe, state: TextRun, last_seen: TextRun, note: TextRun, symbol: TextRun
+) -> Row:
     """Assemble the row for a directly queried controller from the given cells."""
     cells = (
-        Run(UNKNOWN if controller.id is None else str(controller.id)),
-        Run("voter", Tone.MUTED),
+        TextRun(UNKNOWN if controller.id is None else str(controller.id)),
+        TextRun("voter", Tone.MUTED),
         state,
-        Run(number(controller.log_end)),
-        Run(UNKNOWN, Tone.MUTED),
+        TextRun(number(controller.log_end)),
+        TextRun(UNKNOWN, Tone.MUTED),
         last_seen,
-        Run(safe(controller.address or UNKNOWN), Tone.MUTED),
+        TextRun(safe(controller.address or UNKNOWN), Tone.MUTED),
         note,
     )
     return Row(controller.address if controller.id is None else controller.id, cells, sign=symbol)
@@ -126,21 +134,21 @@ def _leaderless_observer_rows(snapshot: ClusterSnapshot) -> Iterator[Row]:
     voters = {controller.id for controller in snapshot.controllers}
     for broker in snapshot.brokers:
         if broker.id not in voters:
-            unknown = Run(UNKNOWN, Tone.MUTED)
-            state = Run(STATE_WORD[broker.state], STATE_TONE[broker.state])
+            unknown = TextRun(UNKNOWN, Tone.MUTED)
+            state = TextRun(BROKER_STATE_LABELS[broker.state], STATE_TONE[broker.state])
             is_up = broker.state is BrokerState.UP
             if is_up:
-                state = unknown if snapshot.is_unanswered else Run("waiting", Tone.MUTED)
+                state = unknown if snapshot.is_unanswered else TextRun("waiting", Tone.MUTED)
             address = f"{broker.host}:{broker.port}" if broker.host else UNKNOWN
             cells = (
-                Run(str(broker.id)),
-                Run("observer", Tone.MUTED),
+                TextRun(str(broker.id)),
+                TextRun("observer", Tone.MUTED),
                 state,
                 unknown,
                 unknown,
-                Run("now" if is_up and not snapshot.is_unanswered else UNKNOWN, Tone.MUTED),
-                Run(safe(address), Tone.MUTED),
-                Run(""),
+                TextRun("now" if is_up and not snapshot.is_unanswered else UNKNOWN, Tone.MUTED),
+                TextRun(safe(address), Tone.MUTED),
+                TextRun(""),
             )
             yield Row(broker.id, cells)
 
@@ -153,44 +161,50 @@ def _replica_row(
     `address` is used if the quorum reports no endpoint.
     """
     is_leader = replica.id == quorum.leader_id
-    caught_up = has_log(snapshot, replica)
-    state = {True: Run("caught up", Tone.MUTED), False: Run("lagging", Tone.BAD), None: Run(UNKNOWN)}[
-        caught_up
-    ]
+    caught_up = has_current_log(snapshot, replica)
+    state = {
+        True: TextRun("caught up", Tone.MUTED),
+        False: TextRun("lagging", Tone.BAD),
+        None: TextRun(UNKNOWN),
+    }[caught_up]
     broker = snapshot.broker(replica.id)
     if broker is not None and broker.state is BrokerState.MISSING:
-        state = Run("missing", Tone.BAD)
+        state = TextRun("missing", Tone.BAD)
     seconds = replica.caught_up_age_s
     cells = (
-        Run(str(replica.id)),
-        Run(role, Tone.MUTED),
-        Run("leader", Tone.ACCENT) if is_leader else state,
-        Run(number(replica.log_end_offset)),
-        Run(number(replica.lag_records), Tone.NORMAL if caught_up is False else Tone.MUTED),
-        Run(UNKNOWN if seconds is None else _format_caught_up_age(seconds), Tone.MUTED),
-        Run(safe(replica.endpoint or address or UNKNOWN), Tone.MUTED),
-        Run(""),
+        TextRun(str(replica.id)),
+        TextRun(role, Tone.MUTED),
+        TextRun("leader", Tone.ACCENT) if is_leader else state,
+        TextRun(number(replica.log_end_offset)),
+        TextRun(number(replica.lag_records), Tone.NORMAL if caught_up is False else Tone.MUTED),
+        TextRun(UNKNOWN if seconds is None else _format_caught_up_age(seconds), Tone.MUTED),
+        TextRun(safe(replica.endpoint or address or UNKNOWN), Tone.MUTED),
+        TextRun(""),
     )
-    return Row(replica.id, cells, sign=CONTROLLER_SIGN if is_leader else "")
+    return Row(replica.id, cells, sign=CONTROLLER_SYMBOL if is_leader else "")
 
 
 def _format_caught_up_age(seconds: float) -> str:
     """Format the time since a replica was last caught up, or return "now" if that was very recently."""
-    return "now" if seconds <= FRESH_S else f"{age(seconds)} ago"
+    return "now" if seconds <= MAX_VOTER_LAG_S else f"{age(seconds)} ago"
 
 
-def facts(snapshot: ClusterSnapshot, times: Times, now: float, width: int = 80) -> tuple[Line, ...]:
+def summary_lines(
+    snapshot: ClusterSnapshot, times: TimeFormatter, now: float, width: int = 80
+) -> tuple[Line, ...]:
     """Return the lines above the table, which describe the leader, the quorum's health and the metadata version."""
     return tuple(_iter_summary_lines(snapshot, times, now, width))
 
 
-def _iter_summary_lines(snapshot: ClusterSnapshot, times: Times, now: float, width: int) -> Iterator[Line]:
+def _iter_summary_lines(
+    snapshot: ClusterSnapshot, times: TimeFormatter, now: float, width: int
+) -> Iterator[Line]:
     """Yield the summary: any migration status, then the outage, the quorum state or the controller."""
     if snapshot.mode is Mode.MIGRATING:
         yield from migration_lines(snapshot, now)
-    outage = standstill(snapshot, times)
+    outage = summarize_outage(snapshot, times)
     if outage is not None:
-        yield line(Run(f"{GONE_SIGN} {outage.headline}", Tone.BAD))
+        yield line(TextRun(f"{MISSING_SYMBOL} {outage.headline}", Tone.BAD))
         yield ()
         yield from outage.lines(width)
         return
@@ -198,10 +212,10 @@ def _iter_summary_lines(snapshot: ClusterSnapshot, times: Times, now: float, wid
     if quorum is not None:
         yield line(
             "Leader      ",
-            Run(f"{CONTROLLER_SIGN} {quorum.leader_id}", Tone.ACCENT),
+            TextRun(f"{CONTROLLER_SYMBOL} {quorum.leader_id}", Tone.ACCENT),
             f"   epoch {quorum.leader_epoch}",
         )
-        yield line("Quorum      ", majority_sentence(quorum))
+        yield line("Quorum      ", majority_status(quorum))
         yield line(
             "Committed   ", f"up to offset {number(quorum.high_watermark)} (metadata log high watermark)"
         )
@@ -214,40 +228,47 @@ def _iter_summary_lines(snapshot: ClusterSnapshot, times: Times, now: float, wid
 
 def _controller_problem_lines(snapshot: ClusterSnapshot, now: float) -> Iterator[Line]:
     """Yield a line for each controller problem, with its effect on the quorum and any advice."""
-    for problem in controllers(snapshot):
+    for problem in check_controllers(snapshot):
         since = "" if problem.since is None else f" ({age(now - problem.since)})"
         step = next_step(problem)
         advice = f"  Next: {step.words}" if step.command is None else ""
         tone, symbol = SEVERITY_TONE[problem.severity], SEVERITY_SIGN[problem.severity]
         yield line(
-            Run(f"{symbol} {what(problem)}{since}", tone), f": {effect_words(problem.effect)}.", Run(advice)
+            TextRun(f"{symbol} {problem_title(problem)}{since}", tone),
+            f": {describe_effect(problem.effect)}.",
+            TextRun(advice),
         )
 
 
-def _controller_summary_lines(snapshot: ClusterSnapshot, times: Times) -> Iterator[Line]:
+def _controller_summary_lines(snapshot: ClusterSnapshot, times: TimeFormatter) -> Iterator[Line]:
     """Yield the active controller's ID, epoch, address, start time and data source, or why there is none."""
     controller = snapshot.controller
     if controller is None:
-        yield line("Controller  ", Run(safe(snapshot.controller_reason or "unknown"), Tone.BAD))
+        yield line("Controller  ", TextRun(safe(snapshot.controller_reason or "unknown"), Tone.BAD))
         return
     epoch = UNKNOWN if controller.epoch is None else str(controller.epoch)
-    yield line("Controller  ", Run(f"{CONTROLLER_SIGN} {controller.id}", Tone.ACCENT), f"   epoch {epoch}")
+    yield line(
+        "Controller  ", TextRun(f"{CONTROLLER_SYMBOL} {controller.id}", Tone.ACCENT), f"   epoch {epoch}"
+    )
     yield line("Address     ", safe(controller.endpoint or UNKNOWN))
     if controller.since is not None:
         yield line("Since       ", times.full(controller.since))
     yield line(
-        "Source      ", SAYS[controller.source] if controller.source in SAYS else safe(controller.source)
+        "Source      ",
+        CONTROLLER_SOURCE_LABELS[controller.source]
+        if controller.source in CONTROLLER_SOURCE_LABELS
+        else safe(controller.source),
     )
 
 
-SAYS: Final = {
+CONTROLLER_SOURCE_LABELS: Final = {
     "quorum": "the leader of the metadata quorum",
     "zookeeper": "the /controller znode",
     "metadata": "broker metadata",
 }
 
 
-def no_rows_sentence(snapshot: ClusterSnapshot) -> str:
+def no_quorum_message(snapshot: ClusterSnapshot) -> str:
     """Return a message that explains why there is no table of voters."""
     if snapshot.mode is Mode.ZOOKEEPER:
         return "This cluster stores its metadata in ZooKeeper, so it has no controller quorum."

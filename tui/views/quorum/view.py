@@ -8,21 +8,21 @@ from typing import ClassVar, Final
 from textual.widget import Widget
 
 from ktui.adapters.cluster.model import Mode
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.slices import Steps
-from ktui.tui.text.words import MODE_WORD
-from ktui.tui.views.detailed_table import Details
+from ktui.tui.text.words import MODE_LABELS
+from ktui.tui.views.detailed_table import DetailPanel
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.quorum import rows as quorum
-from ktui.tui.views.quorum.reigns import reign_lines, reigns
+from ktui.tui.views.quorum.reigns import leader_history_lines, leader_terms
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import HEADER_HEIGHT
 from ktui.widgets.tables.rows import RowModel, TupleModel
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
-LEAST_PAST: Final = 5
+MIN_HISTORY_HEIGHT: Final = 5
 """The minimum height of the leader history: a title, a few terms and blank lines."""
 
 
@@ -46,7 +46,7 @@ class QuorumView(TableView):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self._summary_panel = LinesPanel(wrap=True, focusable=True, classes="facts")
-        self._history_panel = Details(self._show_leader_history)
+        self._history_panel = DetailPanel(self._show_leader_history)
 
     def content(self) -> Sequence[Widget]:
         return (self._summary_panel, self.table, self._history_panel)
@@ -68,11 +68,11 @@ class QuorumView(TableView):
     def update_view(self) -> None:
         """Refresh the summary and the leader history, and hide the table if there is no quorum to list."""
         snapshot = self.state.snapshot
-        lines = quorum.facts(snapshot, self.state.times, self.state.now(), self.available_width)
+        lines = quorum.summary_lines(snapshot, self.state.times, self.state.now(), self.available_width)
         has_table = snapshot.quorum is not None or bool(snapshot.controllers)
         is_outage_explained = snapshot.has_no_controller and snapshot.mode is Mode.KRAFT
         if not has_table and not is_outage_explained:
-            lines = (*lines, (), (Run(quorum.no_rows_sentence(snapshot)),))
+            lines = (*lines, (), (TextRun(quorum.no_quorum_message(snapshot)),))
         self.table.display = has_table
         self._summary_panel.show(lines)
         self._show_leader_history()
@@ -82,7 +82,8 @@ class QuorumView(TableView):
         """Show the leader history below the table if there is space, or else give the table the remaining height."""
         rows = HEADER_HEIGHT + self.table.model.count
         shows_history = (
-            not self.table.display or rows + len(self._summary_panel.lines) + LEAST_PAST <= self.size.height
+            not self.table.display
+            or rows + len(self._summary_panel.lines) + MIN_HISTORY_HEIGHT <= self.size.height
         )
         table_height = str(rows + 1) if shows_history else "1fr"
         if table_height != str(self.table.styles.height).removesuffix(".0"):
@@ -94,19 +95,19 @@ class QuorumView(TableView):
         """Redraw the leader history to fit its panel, if the panel is visible."""
         if self._history_panel.display:
             width, height = self._history_panel.size
-            terms = reigns(self.state.timeline, self.state.snapshot)
+            terms = leader_terms(self.state.timeline, self.state.snapshot)
             since = self.state.timeline.since
             self._history_panel.show(
-                reign_lines(terms, since, self.state.times, self.state.now(), width, height)
+                leader_history_lines(terms, since, self.state.times, self.state.now(), width, height)
             )
 
     def focus_content(self) -> None:
         (self.table if self.table.display else self._summary_panel).focus()
 
-    def history_location(self) -> Place:
+    def history_location(self) -> Location:
         """Return the location of the cluster events."""
-        return Place(ScreenName.EVENTS)
+        return Location(ScreenName.EVENTS)
 
     def title(self) -> Line:
-        mode = MODE_WORD[self.state.snapshot.mode]
-        return (Run("Quorum", Tone.TITLE), Run(f"  {mode}", Tone.MUTED))
+        mode = MODE_LABELS[self.state.snapshot.mode]
+        return (TextRun("Quorum", Tone.TITLE), TextRun(f"  {mode}", Tone.MUTED))

@@ -9,7 +9,7 @@ from ktui.adapters.acls import quota_limits, quota_order
 from ktui.adapters.acls.model import Quota
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import ColumnSpec, Run, Tone
+from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone
 
 QUOTA_COLUMNS: Final = (
     ColumnSpec("entity", "ENTITY", 36, grow=True, min_width=20),
@@ -20,13 +20,13 @@ QUOTA_COLUMNS: Final = (
 def quota_rows(quotas: Iterable[Quota], matches: Callable[[str], bool]) -> list[Row]:
     """Return a row for each quota whose entity matches, keyed by the entity."""
     return [
-        Row(key_of(quota), (Run(text), Run(limits_text(quota), Tone.MUTED)))
+        Row(quota_row_key(quota), (TextRun(text), TextRun(limits_text(quota), Tone.MUTED)))
         for quota in quotas
         if matches(text := entity_text(quota))
     ]
 
 
-def key_of(quota: Quota) -> frozenset[tuple[str, str | None]]:
+def quota_row_key(quota: Quota) -> frozenset[tuple[str, str | None]]:
     """Return a quota's entity as a hashable row key."""
     return frozenset(quota.entity.items())
 

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, ClassVar, Final
 from ktui.adapters.acls.model import Quota
 from ktui.adapters.acls.questions import fetch_quotas
 from ktui.tui.actions.selected import Selection
-from ktui.tui.kinds.quotas import QuotaHere
+from ktui.tui.kinds.quotas import SelectedQuota
 from ktui.tui.views.acls.access_view import AccessView
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.quotas import rows
@@ -16,7 +16,7 @@ from ktui.widgets.tables.rows import Row
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 _ROW_COMMANDS: Final = frozenset({"edit-config", "edit-quota", "delete", "delete-quota"})
 
@@ -41,19 +41,19 @@ class QuotasView(AccessView[Quota]):
     TITLE = "Quotas"
     NONE = "There are no quotas."
 
-    async def fetch(self, cluster: Cluster) -> tuple[Quota, ...]:
+    async def fetch(self, cluster: LiveCluster) -> tuple[Quota, ...]:
         return await fetch_quotas(cluster.pool)
 
     def rows(self, values: tuple[Quota, ...]) -> list[Row]:
         return rows.quota_rows(values, self.name_filter.matches)
 
-    def _selected_quota(self) -> QuotaHere | None:
+    def _selected_quota(self) -> SelectedQuota | None:
         """Return the quota under the cursor, or None if there is none or ktui cannot edit it."""
         key = self.table.cursor_key
         quota = next(
-            (candidate for candidate in self.reader.value or () if rows.key_of(candidate) == key), None
+            (candidate for candidate in self.reader.value or () if rows.quota_row_key(candidate) == key), None
         )
-        return QuotaHere(quota) if quota is not None and QuotaHere.is_editable(quota) else None
+        return SelectedQuota(quota) if quota is not None and SelectedQuota.is_editable(quota) else None
 
     def offered_commands(self) -> frozenset[str]:
         """Return the table commands, plus those that add a quota and edit or delete the selected quota."""
@@ -65,4 +65,4 @@ class QuotasView(AccessView[Quota]):
 
     def current_selection(self) -> Selection:
         """Return the quota under the cursor as the selection."""
-        return Selection(thing=self._selected_quota(), listed=QuotaHere.kind)
+        return Selection(thing=self._selected_quota(), listed=SelectedQuota.kind)

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Collection, Hashable, Sequence
 from typing import Final
 
-from ktui.adapters.changes.reassignments.progress import Moving
-from ktui.adapters.changes.reassignments.throttle import Throttled
+from ktui.adapters.changes.reassignments.progress import ReassignmentProgress
+from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
 from ktui.aliases import method_aliases
 from ktui.tui.text.formats import UNKNOWN, age, counted, ids, percent, rate, size
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=14, holds_names=True),
@@ -28,14 +28,14 @@ MovedPartition = tuple[str, int]
 
 
 @method_aliases(of="rate_for", take="update")
-class MovePace:
+class CopyRateTracker:
     """A tracker of each reassignment's copy rate in bytes per second, based on the last two polls."""
 
     def __init__(self) -> None:
         self._before: dict[MovedPartition, tuple[float, int]] = {}
         self._per_s: dict[MovedPartition, float] = {}
 
-    def update(self, seen: Sequence[Moving], now: float) -> None:
+    def update(self, seen: Sequence[ReassignmentProgress], now: float) -> None:
         """Update the copy rates from a new poll.
 
         `now` is the monotonic time in seconds. It is used for reassignments that have no `read_at`.
@@ -53,7 +53,7 @@ class MovePace:
         self._before = samples
         self._per_s = {key: per_s for key, per_s in self._per_s.items() if key in samples}
 
-    def rate_for(self, move: Moving) -> float | None:
+    def rate_for(self, move: ReassignmentProgress) -> float | None:
         """Return the copy rate of a reassignment in bytes per second, or None if it is unknown."""
         return self._per_s.get((move.topic, move.partition))
 
@@ -63,36 +63,38 @@ class MovePace:
         return sum(self._per_s.values()) if self._per_s else None
 
 
-def rows(seen: Sequence[Moving], pace: MovePace, marks: Collection[Hashable]) -> list[Row]:
+def reassignment_rows(
+    seen: Sequence[ReassignmentProgress], pace: CopyRateTracker, marks: Collection[Hashable]
+) -> list[Row]:
     """Build a table row for each running reassignment."""
     return [_reassignment_row(move, pace.rate_for(move), marks) for move in seen]
 
 
-def _reassignment_row(move: Moving, per_s: float | None, marks: Collection[Hashable]) -> Row:
+def _reassignment_row(move: ReassignmentProgress, per_s: float | None, marks: Collection[Hashable]) -> Row:
     key = (move.topic, move.partition)
     share = move.share
     cells = (
-        Run(safe(move.topic)),
-        Run(str(move.partition)),
-        Run(ids(move.removing) or "-", Tone.MUTED),
-        Run(ids(move.adding) or "-"),
-        Run(UNKNOWN if share is None else percent(round(share * 1000), 1000), Tone.ACCENT),
-        Run(UNKNOWN if move.copied_bytes is None else size(move.copied_bytes)),
-        Run(UNKNOWN if move.total_bytes is None else size(move.total_bytes), Tone.MUTED),
-        Run(rate(per_s)),
-        Run(_format_eta(move, per_s), Tone.MUTED),
+        TextRun(safe(move.topic)),
+        TextRun(str(move.partition)),
+        TextRun(ids(move.removing) or "-", Tone.MUTED),
+        TextRun(ids(move.adding) or "-"),
+        TextRun(UNKNOWN if share is None else percent(round(share * 1000), 1000), Tone.ACCENT),
+        TextRun(UNKNOWN if move.copied_bytes is None else size(move.copied_bytes)),
+        TextRun(UNKNOWN if move.total_bytes is None else size(move.total_bytes), Tone.MUTED),
+        TextRun(rate(per_s)),
+        TextRun(_format_eta(move, per_s), Tone.MUTED),
     )
     return Row(key, cells, marked=key in marks)
 
 
-def _format_eta(move: Moving, per_s: float | None) -> str:
+def _format_eta(move: ReassignmentProgress, per_s: float | None) -> str:
     """Format the estimated time until a reassignment has finished copying."""
     if move.copied_bytes is None or move.total_bytes is None or not per_s:
         return UNKNOWN
     return age(max(0, move.total_bytes - move.copied_bytes) / per_s)
 
 
-def summary(seen: Sequence[Moving], pace: MovePace) -> str:
+def summary(seen: Sequence[ReassignmentProgress], pace: CopyRateTracker) -> str:
     """Summarize the reassignments for the title, as in `3 partitions, 12% done, 4.1M bytes/s`."""
     if not seen:
         return "none"
@@ -107,10 +109,10 @@ def summary(seen: Sequence[Moving], pace: MovePace) -> str:
     return ", ".join(parts)
 
 
-def throttle_remark(throttled: Throttled) -> Line:
+def throttle_remark(throttled: ThrottleStatus) -> Line:
     """Format the lowest replication throttle, or return an empty line if no broker is throttled."""
     if not throttled.brokers:
         return ()
     known_rates = [per_s for per_s in throttled.brokers.values() if per_s is not None]
     limit = f"to {rate(float(min(known_rates)))} bytes/s" if known_rates else "to an unknown rate"
-    return (Run(f"throttled {limit}", Tone.WARN),)
+    return (TextRun(f"throttled {limit}", Tone.WARN),)

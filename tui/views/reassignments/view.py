@@ -7,33 +7,33 @@ from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual import on
 
-from ktui.adapters.changes.reassignments.progress import Moving, look_at_moves
-from ktui.adapters.changes.reassignments.throttle import Throttled, look_at
-from ktui.adapters.cluster.model import Fault
-from ktui.tui.actions.page_stack import Place, ScreenName
-from ktui.tui.actions.selected import Selection, by_topic
+from ktui.adapters.changes.reassignments.progress import ReassignmentProgress, fetch_reassignment_progress
+from ktui.adapters.changes.reassignments.throttle import ThrottleStatus, fetch_throttle_status
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selected import Selection, group_by_topic
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.fresh_reader import FreshReader
+from ktui.tui.views.fresh_reader import PeriodicReader
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Go
+from ktui.tui.views.messages import Navigate
 from ktui.tui.views.reassignments import rows as moves
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel, TupleModel
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 2.0
 _TIMEOUT_S: Final = 10.0
-Looked = tuple[tuple[Moving, ...], Throttled]
+ReassignmentStatus = tuple[tuple[ReassignmentProgress, ...], ThrottleStatus]
 """The running reassignments and the replication throttles."""
 
 
-class MovesView(TableView):
+class ReassignmentsView(TableView):
     """The Reassignments screen, which shows running reassignments and lets the user cancel them.
 
     It polls while it is visible, with at most one request in flight.
@@ -62,12 +62,12 @@ class MovesView(TableView):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self._copy_rates = moves.MovePace()
-        self._reader: FreshReader[Looked] = FreshReader(
+        self._copy_rates = moves.CopyRateTracker()
+        self._reader: PeriodicReader[ReassignmentStatus] = PeriodicReader(
             state, self, self._handle_poll_result, _fetch_status, period_s=PERIOD_S
         )
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Show the screen and refresh its data immediately."""
         self._reader.invalidate()
         super().show_location(place)
@@ -84,12 +84,12 @@ class MovesView(TableView):
             super().update_view()
 
     @property
-    def _reassignments(self) -> tuple[Moving, ...] | None:
+    def _reassignments(self) -> tuple[ReassignmentProgress, ...] | None:
         """Return the running reassignments, or None if they have not been loaded."""
         return None if self._reader.value is None else self._reader.value[0]
 
     @property
-    def _throttles(self) -> Throttled | None:
+    def _throttles(self) -> ThrottleStatus | None:
         """Return the replication throttles, or None if they have not been loaded."""
         return None if self._reader.value is None else self._reader.value[1]
 
@@ -103,20 +103,20 @@ class MovesView(TableView):
         yield from ()
         matches = self.name_filter.matches
         shown = [move for move in self._reassignments or () if matches(move.topic)]
-        return TupleModel(moves.rows(shown, self._copy_rates, self.marks))
+        return TupleModel(moves.reassignment_rows(shown, self._copy_rates, self.marks))
 
     def title(self) -> Line:
-        name = Run("Reassignments", Tone.TITLE)
+        name = TextRun("Reassignments", Tone.TITLE)
         if self._reassignments is None:
-            return (name, Run("  not loaded", Tone.MUTED))
-        return (name, Run(f"  {moves.summary(self._reassignments, self._copy_rates)}", Tone.MUTED))
+            return (name, TextRun("  not loaded", Tone.MUTED))
+        return (name, TextRun(f"  {moves.summary(self._reassignments, self._copy_rates)}", Tone.MUTED))
 
     def remarks(self) -> Sequence[Line]:
         """Return the notes next to the title, including the replication throttle if there is one."""
         throttled = () if self._throttles is None else moves.throttle_remark(self._throttles)
         return tuple(remark for remark in (throttled, *super().remarks()) if remark)
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the read failures to display, including a failure to list the reassignments."""
         return (*super().faults(), *self._reader.faults("reassignments"))
 
@@ -141,7 +141,7 @@ class MovesView(TableView):
             {self.table.cursor_key} if self.table.cursor_key is not None else set()
         )
         return Selection(
-            partitions=by_topic(key for key in keys if isinstance(key, tuple)),
+            partitions=group_by_topic(key for key in keys if isinstance(key, tuple)),
             is_marked=bool(self.effective_marks),
         )
 
@@ -155,11 +155,11 @@ class MovesView(TableView):
         """Open the topic of the selected reassignment."""
         event.stop()
         if isinstance(event.key, tuple):
-            self.post_message(Go(Place(ScreenName.TOPIC, event.key[0])))
+            self.post_message(Navigate(Location(ScreenName.TOPIC, event.key[0])))
 
 
-async def _fetch_status(cluster: Cluster) -> Looked:
+async def _fetch_status(cluster: LiveCluster) -> ReassignmentStatus:
     """Fetch the running reassignments and the replication throttles."""
     admin = cluster.operator.admin
-    reassignments = await look_at_moves(admin, _TIMEOUT_S)
-    return reassignments, await look_at(admin, sorted({move.topic for move in reassignments}))
+    reassignments = await fetch_reassignment_progress(admin, _TIMEOUT_S)
+    return reassignments, await fetch_throttle_status(admin, sorted({move.topic for move in reassignments}))

@@ -8,37 +8,37 @@ from ktui.adapters.changes.operations.delete_schema import DeleteSchemaOperation
 from ktui.adapters.changes.operations.set_compatibility import SetCompatibilityOperation
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.schemas.rules import INHERITED
-from ktui.adapters.schemas.subjects import SubjectRegistry, in_thread
+from ktui.adapters.schemas.subjects import SubjectRegistry, call_registry
 from ktui.tui.actions.selected import Selection
 from ktui.tui.dialogs.host import DialogHost
-from ktui.tui.dialogs.opening import fill_in
-from ktui.tui.kinds.schemas import SubjectHere
+from ktui.tui.dialogs.opening import show_change_form
+from ktui.tui.kinds.schemas import SelectedSubject
 from ktui.tui.text.sanitise import safe
 
 TIMEOUT_S: Final = 10.0
-NONE_HERE: Final = "No subject is selected."
+NO_SUBJECT_MESSAGE: Final = "No subject is selected."
 
 
 async def set_compatibility(app: DialogHost, chosen: Selection) -> None:
     """Open the form that sets the compatibility level of the selected subject."""
     registry, subject = _registry_and_subject(app, chosen)
-    level = await in_thread(lambda: registry.subject_compatibility(subject)) or INHERITED
+    level = await call_registry(lambda: registry.subject_compatibility(subject)) or INHERITED
     fixed_values = {"registry": registry, "subject": subject}
     title = f"Set the compatibility level: {safe(subject)}"
-    await fill_in(app, SetCompatibilityOperation(), fixed_values, title, offered={"rule": level})
+    await show_change_form(app, SetCompatibilityOperation(), fixed_values, title, offered={"rule": level})
 
 
 async def delete_schema(app: DialogHost, chosen: Selection) -> None:
     """Open the form that deletes the selected subject or one of its versions."""
     registry, subject = _registry_and_subject(app, chosen)
     fixed_values = {"registry": registry, "subject": subject}
-    await fill_in(app, DeleteSchemaOperation(), fixed_values, f"Delete {safe(subject)}")
+    await show_change_form(app, DeleteSchemaOperation(), fixed_values, f"Delete {safe(subject)}")
 
 
 def _registry_and_subject(app: DialogHost, chosen: Selection) -> tuple[SubjectRegistry, str]:
     """Return a registry client and the selected subject's name. Raises `ConfigError` if either is missing."""
-    settings, subject = app.state.settings, chosen.resource_as(SubjectHere)
+    settings, subject = app.state.settings, chosen.resource_as(SelectedSubject)
     if settings.schema_registry is None or subject is None:
-        raise ConfigError(NONE_HERE)
+        raise ConfigError(NO_SUBJECT_MESSAGE)
     registry = SubjectRegistry(settings.schema_registry, TIMEOUT_S, settings.via, settings.registry_trust)
     return registry, subject.name

@@ -6,15 +6,15 @@ from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.records.decoding.registry_client import PROTOBUF
-from ktui.adapters.schemas.book import SchemaPage
+from ktui.adapters.schemas.book import SchemaVersionDetails
 from ktui.adapters.schemas.difference import FieldChange
-from ktui.adapters.schemas.subjects import SchemaSubject, ranges_text
+from ktui.adapters.schemas.subjects import SchemaSubject, format_ranges
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import heading
-from ktui.tui.views.tail.json_colours import coloured
+from ktui.tui.views.tail.json_colours import highlight_json
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("subject", "SUBJECT", 36, grow=True, min_width=20, holds_names=True),
@@ -23,12 +23,12 @@ COLUMNS: Final = (
     ColumnSpec("rule", "COMPATIBILITY", 19, min_width=13),
     ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=12, rank=1, holds_names=True),
 )
-MOST_LINES: Final = 1_000
+MAX_SCHEMA_LINES: Final = 1_000
 """The maximum number of schema lines to display. `ktui schema show` prints them all."""
-_INDENT: Final = Run("   ")
+_INDENT: Final = TextRun("   ")
 _TONES: Final = {"+": Tone.GOOD, "-": Tone.BAD, "~": Tone.WARN}
-_WAITING: Final = Run("…", Tone.MUTED)
-_UNKNOWN: Final = Run("?", Tone.MUTED)
+_WAITING: Final = TextRun("…", Tone.MUTED)
+_UNKNOWN: Final = TextRun("?", Tone.MUTED)
 
 
 class SubjectRows:
@@ -57,30 +57,30 @@ class SubjectRows:
     def row(self, index: int) -> Row:
         name = self.names[index]
         facts = _subject_cells(self._known[name]) if name in self._known else (_WAITING,) * 3
-        return Row(name, (Run(safe(name)), *facts, Run(", ".join(self._topics_of(name)))))
+        return Row(name, (TextRun(safe(name)), *facts, TextRun(", ".join(self._topics_of(name)))))
 
     def index_of(self, key: Hashable) -> int | None:
         return self._index.get(str(key))
 
 
-def _subject_cells(subject: SchemaSubject | None) -> tuple[Run, Run, Run]:
+def _subject_cells(subject: SchemaSubject | None) -> tuple[TextRun, TextRun, TextRun]:
     """Return a subject's type, versions and compatibility cells, or question marks if it could not be loaded."""
     if subject is None:
         return (_UNKNOWN,) * 3
     return (
-        Run(safe(subject.newest.kind), Tone.MUTED),
-        Run(ranges_text(subject.versions)),
-        _UNKNOWN if subject.rule is None else Run(safe(subject.rule)),
+        TextRun(safe(subject.newest.kind), Tone.MUTED),
+        TextRun(format_ranges(subject.versions)),
+        _UNKNOWN if subject.rule is None else TextRun(safe(subject.rule)),
     )
 
 
-def waiting_lines(name: str, problem: str | None, width: int) -> Sequence[Line]:
+def placeholder_lines(name: str, problem: str | None, width: int) -> Sequence[Line]:
     """Return the lines to show while a schema is loading, or after loading failed with `problem`."""
     message = "Loading…" if problem is None else f"Cannot load the schema: {problem}"
-    return (heading((Run(safe(name), Tone.TITLE),), width), (_INDENT, Run(safe(message), Tone.MUTED)))
+    return (heading((TextRun(safe(name), Tone.TITLE),), width), (_INDENT, TextRun(safe(message), Tone.MUTED)))
 
 
-def page_lines(page: SchemaPage, width: int) -> Sequence[Line]:
+def schema_version_lines(page: SchemaVersionDetails, width: int) -> Sequence[Line]:
     """Return the lines that show a schema version: its changes, its references and its text."""
     version = page.version
     version_text = f"  version {version.number}" + ("" if version.id is None else f", schema {version.id}")
@@ -89,33 +89,33 @@ def page_lines(page: SchemaPage, width: int) -> Sequence[Line]:
         *(f"referenced by {user}" for user in page.users),
     )
     return (
-        heading((Run(safe(version.subject), Tone.TITLE), Run(version_text, Tone.MUTED)), width),
+        heading((TextRun(safe(version.subject), Tone.TITLE), TextRun(version_text, Tone.MUTED)), width),
         *_field_change_lines(page),
-        *((_INDENT, Run(safe(link), Tone.MUTED)) for link in links),
+        *((_INDENT, TextRun(safe(link), Tone.MUTED)) for link in links),
         *_schema_text_lines(page.text, is_json=version.kind != PROTOBUF),
     )
 
 
-def _field_change_lines(page: SchemaPage) -> Iterator[Line]:
+def _field_change_lines(page: SchemaVersionDetails) -> Iterator[Line]:
     """Yield lines that list the field changes since the previous version, if they are known."""
     if page.changes is None:
         return
     label = "Changes" if page.changes else "No field changes"
-    yield (_INDENT, Run(f"{label} since version {page.before}", Tone.MUTED))
+    yield (_INDENT, TextRun(f"{label} since version {page.before}", Tone.MUTED))
     yield from ((_INDENT, _format_field_change(change)) for change in page.changes)
     yield ()
 
 
-def _format_field_change(change: FieldChange) -> Run:
+def _format_field_change(change: FieldChange) -> TextRun:
     """Format a field change, coloured by whether the field was added, removed or changed."""
     text = str(change)
-    return Run(safe(text), _TONES[text[0]])
+    return TextRun(safe(text), _TONES[text[0]])
 
 
 def _schema_text_lines(text: str, *, is_json: bool) -> Iterator[Line]:
     """Yield the indented lines of a schema, truncated if it is long and highlighted if it is JSON."""
     lines = text.splitlines()
-    for line in lines[:MOST_LINES]:
-        yield (_INDENT, *(coloured(line) if is_json else (Run(safe(line)),)))
-    if len(lines) > MOST_LINES:
-        yield (_INDENT, Run(f"and {number(len(lines) - MOST_LINES)} more lines", Tone.MUTED))
+    for line in lines[:MAX_SCHEMA_LINES]:
+        yield (_INDENT, *(highlight_json(line) if is_json else (TextRun(safe(line)),)))
+    if len(lines) > MAX_SCHEMA_LINES:
+        yield (_INDENT, TextRun(f"and {number(len(lines) - MAX_SCHEMA_LINES)} more lines", Tone.MUTED))

@@ -9,13 +9,13 @@ from typing import ClassVar, Final
 from textual import on
 from textual.binding import Binding, BindingType
 
-from ktui.adapters.cluster.model import Fault
-from ktui.adapters.schemas.book import Met, ShownSubjects, SubjectCache, read_schema_id
-from ktui.adapters.schemas.subjects import SchemaSubject, SubjectRegistry, SubjectVersion, topic_of
-from ktui.tui.actions.page_stack import Place
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.schemas.book import SchemaUsage, ShownSubjects, SubjectCache, parse_schema_id
+from ktui.adapters.schemas.subjects import SchemaSubject, SubjectRegistry, SubjectVersion, subject_topic
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.schemas import SubjectHere
+from ktui.tui.kinds.schemas import SelectedSubject
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
@@ -25,7 +25,7 @@ from ktui.tui.views.messages import Say
 from ktui.tui.views.schemas import rows
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 TIMEOUT_S: Final = 3.0
 NO_REGISTRY: Final = (
@@ -79,7 +79,7 @@ class SchemasView(DetailedTableView):
         """The cached filter result: its input (names and filter text), the matching names, and the row of each."""
         self._version: SubjectVersion | None = None
         """The displayed version, or None for the latest version of the subject under the cursor."""
-        self._pending_schema: Met | None = None
+        self._pending_schema: SchemaUsage | None = None
         """The schema of the record that the user navigated from, until its subject is found."""
         self._refreshes = state.refreshes
         self.detail_panel.can_focus = True
@@ -117,7 +117,7 @@ class SchemasView(DetailedTableView):
             for (_, topic), versions in versions_by_schema.items()
             if any(version.subject == subject for version in versions)
         )
-        topics = dict.fromkeys((topic_of(subject) or "", *seen_in))
+        topics = dict.fromkeys((subject_topic(subject) or "", *seen_in))
         return [topic for topic in topics if self.state.snapshot.topics.get(topic) is not None]
 
     def show_model(self, model: RowModel) -> None:
@@ -174,15 +174,15 @@ class SchemasView(DetailedTableView):
         wanted = cache.selected_version()
         page = None if wanted is None else cache.pages.get(wanted)
         if page is not None:
-            return rows.page_lines(page, width)
-        return rows.waiting_lines(selected, cache.problems.get(wanted or selected), width)
+            return rows.schema_version_lines(page, width)
+        return rows.placeholder_lines(selected, cache.problems.get(wanted or selected), width)
 
     # Navigating from a record to its schema
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Show the screen, and either jump to the schema ID in `place` or filter by its subject."""
         self._pending_schema = (
-            None if place.aspect is None else (read_schema_id(place.aspect), str(place.subject))
+            None if place.aspect is None else (parse_schema_id(place.aspect), str(place.subject))
         )
         if self._pending_schema is not None:
             self.set_filter("")
@@ -208,7 +208,9 @@ class SchemasView(DetailedTableView):
                 reason = cache.problems.get(pending, "it no longer belongs to any subject")
                 self.post_message(Say(f"Schema {schema} was not found: {safe(reason)}."))
             return
-        found = next((version for version in versions if topic_of(version.subject) == topic), versions[0])
+        found = next(
+            (version for version in versions if subject_topic(version.subject) == topic), versions[0]
+        )
         if self.table.move_to_key(found.subject):
             self._version, self._pending_schema = found, None
 
@@ -258,7 +260,7 @@ class SchemasView(DetailedTableView):
 
     def current_selection(self) -> Selection:
         """Return the subject under the cursor and its topic."""
-        resource = None if self._selected_subject is None else SubjectHere(self._selected_subject)
+        resource = None if self._selected_subject is None else SelectedSubject(self._selected_subject)
         return replace(super().current_selection(), thing=resource)
 
     def current_topic(self) -> str | None:
@@ -267,15 +269,15 @@ class SchemasView(DetailedTableView):
         return topics[0] if topics else None
 
     def title(self) -> Line:
-        name = Run("Schemas", Tone.TITLE)
+        name = TextRun("Schemas", Tone.TITLE)
         if self._cache is None or self._cache.names is None:
             return (name,)
         return (
             name,
-            Run(f"  {number(self.table.model.count)} of {number(len(self._cache.names))}", Tone.MUTED),
+            TextRun(f"  {number(self.table.model.count)} of {number(len(self._cache.names))}", Tone.MUTED),
         )
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the read failures to display, including a failure to refresh the subject list.
 
         If the list never loaded, the empty table shows the error instead.
@@ -283,7 +285,7 @@ class SchemasView(DetailedTableView):
         cache = self._cache
         if cache is None or cache.error is None or cache.names is None:
             return super().faults()
-        return (*super().faults(), Fault("schemas", "registry", cache.error, cache.failing_since))
+        return (*super().faults(), ReadFailure("schemas", "registry", cache.error, cache.failing_since))
 
     def empty_text(self, model: RowModel) -> str:
         if self._cache is None:

@@ -12,7 +12,7 @@ from ktui.aliases import method_aliases
 from ktui.widgets.forms.form_fields import FieldKind, FieldRow, FieldSpec
 from ktui.widgets.forms.line_input import LineInput
 from ktui.widgets.forms.typed_fields import LinesInput
-from ktui.widgets.text.cells import Run, Tone, line
+from ktui.widgets.text.cells import TextRun, Tone, line
 from ktui.widgets.text.fitting import text_width
 
 _BRACKETS: Final = tuple("{}[]")
@@ -21,7 +21,7 @@ _VISIBLE_COLUMNS: Final = 56
 """The number of columns that are visible without scrolling in an 80x24 terminal."""
 
 
-class MarkedLines(LinesInput):
+class EditMarkingInput(LinesInput):
     """A multi-line input that shows edited lines in bold, with `~` in place of the first space of their indent.
 
     In a JSON object, the cursor starts at the end of the first short value and stays at the ends of values as
@@ -92,18 +92,18 @@ def _strip_trailing_comma(text: str) -> str:
 
 
 @method_aliases(put_back="revert")
-class TightRow(FieldRow):
+class CompactFieldRow(FieldRow):
     """A form row that takes up a line for its hint or error only while it has one."""
 
     DEFAULT_CSS = """
-    TightRow #label { width: 11; }
-    TightRow #remark { margin-left: 13; }
+    CompactFieldRow #label { width: 11; }
+    CompactFieldRow #remark { margin-left: 13; }
     """
 
     def __init__(self, spec: FieldSpec, placeholder: str = "") -> None:
         super().__init__(spec)
         if spec.kind is FieldKind.LINES:
-            self.field = MarkedLines(spec.value)
+            self.field = EditMarkingInput(spec.value)
         elif isinstance(self.field, LineInput):
             self.field.placeholder = placeholder
 
@@ -111,12 +111,12 @@ class TightRow(FieldRow):
         """Show or clear the validation error, and mark the label with `~` if the value was edited."""
         super().show_error(sentence)
         self._remark.display = bool(sentence or self.spec.hint)
-        mark = Run(" ~" if self.value != self.spec.value else "", Tone.ACCENT)
+        mark = TextRun(" ~" if self.value != self.spec.value else "", Tone.ACCENT)
         self._label.show(line(self.spec.label, mark))
 
     def revert(self) -> None:
         """Restore the field's original value."""
-        if isinstance(self.field, MarkedLines):
+        if isinstance(self.field, EditMarkingInput):
             self.field.load_text(self.spec.value)
             self.field.go_to_first_value()
         elif isinstance(self.field, LineInput):

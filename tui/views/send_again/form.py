@@ -18,27 +18,27 @@ from textual.content import Content
 from ktui.adapters.changes.operations.produce import Produce
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.records.again.draft import Draft, Edited
-from ktui.adapters.records.again.neighbours import Newer, newer_of
-from ktui.adapters.records.again.parts import Form
+from ktui.adapters.records.again.draft import EditResult, ResendDraft
+from ktui.adapters.records.again.neighbours import NewerRecords, find_newer_records
+from ktui.adapters.records.again.parts import EditFormat
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.tui.console.asking import on_feed
+from ktui.tui.console.asking import run_on_feed
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.dialogs.change_plan import where_line
-from ktui.tui.dialogs.records.new_record import landed_words
+from ktui.tui.dialogs.change_plan import target_line
+from ktui.tui.dialogs.records.new_record import produce_confirmation
 from ktui.tui.dialogs.records.produce_form import SingleRecord, write
-from ktui.tui.lists.slices import at_once
+from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.send_again import words
-from ktui.tui.views.send_again.fields import TightRow
+from ktui.tui.views.send_again.fields import CompactFieldRow
 from ktui.tui.views.tail.lines import one_line
-from ktui.tui.views.tail.record_text import RecordLook, lines_beside
-from ktui.tui.views.topics.readers import ReaderBook
+from ktui.tui.views.tail.record_text import RecordDisplayOptions, lines_beside
+from ktui.tui.views.topics.readers import ConsumerIndexer
 from ktui.widgets.forms.form import FormOutcome, FormScreen
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 from ktui.widgets.lines.line_widget import Note
 from ktui.widgets.lines.lines_panel import LinesPanel
-from ktui.widgets.text.cells import Line, Run, Tone, line
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 _SIDE_PANEL_MIN_WIDTH: Final = 140
 """The terminal width from which the original record is shown next to the form."""
@@ -46,15 +46,15 @@ _SIDE_PANEL_WIDTH: Final = 60
 _FIXED_ROWS: Final = 13
 """The number of form rows outside the headers and value fields, including the list of differences."""
 _PREVIEW_INTERVAL_S: Final = 1.0
-AGAIN_S: Final = 3.0
+NEWER_CHECK_INTERVAL_S: Final = 3.0
 """The interval between checks for newer records with the same key."""
 
 
-class SendAgainForm(FormScreen):
+class ResendForm(FormScreen):
     """A form that edits a copy of an existing record and produces it."""
 
     DEFAULT_CSS = f"""
-    SendAgainForm > #was {{
+    ResendForm > #was {{
         width: {_SIDE_PANEL_WIDTH + 4}; height: auto; max-height: 100%; padding: 0 1;
         border: round $border-blurred; border-title-color: $foreground; background: $background;
     }}
@@ -65,13 +65,13 @@ class SendAgainForm(FormScreen):
         Binding("ctrl+n", "new", "New record", priority=True, id="send-again.new"),
     ]
 
-    def __init__(self, state: ConsoleState, draft: Draft, decoder: Decoder) -> None:
+    def __init__(self, state: ConsoleState, draft: ResendDraft, decoder: Decoder) -> None:
         self._state = state
         self._draft = draft
         self._decoder = decoder
-        self._consumers = ReaderBook()
-        self._newer: Newer | None = None
-        self._edit_cache: tuple[Mapping[str, str], Edited] | None = None
+        self._consumers = ConsumerIndexer()
+        self._newer: NewerRecords | None = None
+        self._edit_cache: tuple[Mapping[str, str], EditResult] | None = None
         self._original_panel = LinesPanel()
         self._side_panel = Vertical(self._original_panel, id="was")
         self.sentence = ""
@@ -89,16 +89,18 @@ class SendAgainForm(FormScreen):
             submit=self._produce_record,
             preview=self._preview_lines,
             action="Send",
-            intro=(where_line(subject, settings.name, settings.environment),),
+            intro=(target_line(subject, settings.name, settings.environment),),
         )
 
     def compose(self) -> ComposeResult:
         placeholders = {
             "partition": f"{self._draft.original.partition} (original), or chosen by the key if edited"
         }
-        self._rows = [TightRow(spec, placeholders.get(spec.key, "")) for spec in self._specs]
+        self._rows = [CompactFieldRow(spec, placeholders.get(spec.key, "")) for spec in self._specs]
         self._fields = VerticalScroll(*self._rows, id="fields", can_focus=False)
-        keys = Note(line(Run(" ^t", Tone.KEY), " revert  ", Run("^n", Tone.KEY), " new record"), id="keys")
+        keys = Note(
+            line(TextRun(" ^t", Tone.KEY), " revert  ", TextRun("^n", Tone.KEY), " new record"), id="keys"
+        )
         buttons = Horizontal(self._send, self._cancel, keys, id="buttons")
         self._side_panel.border_title = Content("Original")
         yield self._side_panel
@@ -129,21 +131,23 @@ class SendAgainForm(FormScreen):
 
     def _original_lines(self) -> Iterator[Line]:
         """Yield the lines of the side panel: the original record, then any newer records with the same key."""
-        options = RecordLook(self._decoder, self._state.times, width=_SIDE_PANEL_WIDTH)
+        options = RecordDisplayOptions(self._decoder, self._state.times, width=_SIDE_PANEL_WIDTH)
         yield from lines_beside(self._draft.original, options, self._state.now())
         if self._newer is not None and self._newer.last:
             yield ()
-            yield (Run("Newer records with this key", Tone.TITLE),)
+            yield (TextRun("Newer records with this key", Tone.TITLE),)
             for record in self._newer.last:
                 text = one_line(options.decode_value_prefix(record).text, _SIDE_PANEL_WIDTH)
-                yield (Run(f"{record.offset:,}  ", Tone.MUTED), Run(text))
+                yield (TextRun(f"{record.offset:,}  ", Tone.MUTED), TextRun(text))
 
     async def _poll_newer_records(self) -> None:
         """Check for newer records with the same key while the form is open, resuming where the last check ended."""
-        known, last_checked = Newer(0, (), is_all=False), self._draft.original
+        known, last_checked = NewerRecords(0, (), is_all=False), self._draft.original
         while True:
             try:
-                known = known.merge(await on_feed(self._state.feed, partial(newer_of, record=last_checked)))
+                known = known.merge(
+                    await run_on_feed(self._state.feed, partial(find_newer_records, record=last_checked))
+                )
                 await self._decoder.prepare(known.last)
             except AdapterError:
                 known = known._replace(is_all=False, end=None)
@@ -154,9 +158,9 @@ class SendAgainForm(FormScreen):
             if known.end is None:
                 return
             last_checked = last_checked._replace(offset=known.end - 1)
-            await asyncio.sleep(AGAIN_S)
+            await asyncio.sleep(NEWER_CHECK_INTERVAL_S)
 
-    def _apply_edits(self, values: Mapping[str, str]) -> Edited:
+    def _apply_edits(self, values: Mapping[str, str]) -> EditResult:
         """Apply the form values to the draft. The result is cached, because it is needed several times per edit."""
         if self._edit_cache is None or self._edit_cache[0] != values:
             self._edit_cache = values, self._draft.apply_edits(values)
@@ -181,11 +185,11 @@ class SendAgainForm(FormScreen):
         same key.
         """
         edited, state, original = self._apply_edits(values), self._state, self._draft.original
-        readers = at_once(self._consumers.update(state.picture.groups, state.problems))
+        readers = run_steps_sync(self._consumers.update(state.picture.groups, state.problems))
         groups = [reader.name for reader in readers.for_topic(edited.topic)]
         lines = [
-            *words.differences(self._draft, edited),
-            *words.readers(self._draft, edited, groups, is_complete=readers.is_complete),
+            *words.difference_lines(self._draft, edited),
+            *words.consumer_warning_lines(self._draft, edited, groups, is_complete=readers.is_complete),
         ]
         has_same_key_and_partition = edited.record is None or (
             edited.record.key,
@@ -197,13 +201,13 @@ class SendAgainForm(FormScreen):
         if original.key is not None and has_same_key_and_partition and edited.topic == original.topic:
             topic = state.newest.topics.get(original.topic)
             policy = None if topic is None else topic.settings.cleanup_policy
-            lines.append(words.newer(self._newer, is_compacted="compact" in (policy or "")))
+            lines.append(words.newer_records_line(self._newer, is_compacted="compact" in (policy or "")))
         return lines
 
     def action_put_back(self) -> None:
         """Revert all fields to the original record."""
         for row in self._rows:
-            if isinstance(row, TightRow) and not self._sending:
+            if isinstance(row, CompactFieldRow) and not self._sending:
                 row.revert()
 
     def action_new(self) -> None:
@@ -219,14 +223,14 @@ class SendAgainForm(FormScreen):
         origin = f"the console, again from {original.topic}-{original.partition} at offset {original.offset}"
         change = Produce(edited.topic, SingleRecord(edited.record), origin=origin)
         try:
-            await on_feed(self._state.feed, lambda cluster: write(cluster, change))
+            await run_on_feed(self._state.feed, lambda cluster: write(cluster, change))
         except AdapterError as error:
             return FormOutcome(False, safe(str(error)))
-        self.sentence = landed_words(edited.topic, change.tally)
+        self.sentence = produce_confirmation(edited.topic, change.tally)
         return FormOutcome(True)
 
 
-def _field_specs(draft: Draft, *, may_move: bool) -> Iterator[FieldSpec]:
+def _field_specs(draft: ResendDraft, *, may_move: bool) -> Iterator[FieldSpec]:
     """Yield the form fields for a draft, omitting the parts that cannot be edited.
 
     The topic field is included only if `may_move` is true.
@@ -235,10 +239,10 @@ def _field_specs(draft: Draft, *, may_move: bool) -> Iterator[FieldSpec]:
     if may_move:
         yield FieldSpec("topic", "To", value=texts["topic"])
     yield FieldSpec("partition", "Partition", kind=FieldKind.INT)
-    if draft.key.form is not Form.FIXED:
+    if draft.key.form is not EditFormat.FIXED:
         yield FieldSpec("key", "Key", value=texts["key"], hint=safe(draft.key.note))
     yield FieldSpec("headers", "Headers", value=texts["headers"], kind=FieldKind.LINES)
-    if draft.value.form is not Form.FIXED:
+    if draft.value.form is not EditFormat.FIXED:
         yield FieldSpec(
             "value", "Value", value=texts["value"], kind=FieldKind.LINES, hint=safe(draft.value.note)
         )

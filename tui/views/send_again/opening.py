@@ -5,15 +5,15 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.records.again.neighbours import whole
-from ktui.adapters.records.again.opening import draft_of
+from ktui.adapters.records.again.neighbours import fetch_full_record
+from ktui.adapters.records.again.opening import create_resend_draft
 from ktui.adapters.records.decoding.registry_client import RegistryClient
 from ktui.tui.actions.selected import Selection
-from ktui.tui.console.asking import on_feed
-from ktui.tui.dialogs.host import PATIENCE_S, DialogHost
-from ktui.tui.kinds.records import RecordHere
-from ktui.tui.views.send_again.form import SendAgainForm
-from ktui.tui.views.tail.reading import decoder_of
+from ktui.tui.console.asking import run_on_feed
+from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost
+from ktui.tui.kinds.records import SelectedRecord
+from ktui.tui.views.send_again.form import ResendForm
+from ktui.tui.views.tail.reading import create_decoder
 from ktui.tui.views.topics.changes import produce
 
 NO_RECORD: Final = "No record is selected. To produce a new record, type :produce TOPIC."
@@ -21,20 +21,22 @@ NO_RECORD: Final = "No record is selected. To produce a new record, type :produc
 
 async def send_again(app: DialogHost, chosen: Selection) -> None:
     """Open the resend form for the selected record, and report where the new record was written."""
-    selected, settings = chosen.resource_as(RecordHere), app.state.settings
+    selected, settings = chosen.resource_as(SelectedRecord), app.state.settings
     if selected is None:
         app.refuse(NO_RECORD)
         return
     try:
         record = selected.record
         if record.cut:
-            record = await on_feed(app.state.feed, lambda cluster: whole(cluster, selected.record))
+            record = await run_on_feed(
+                app.state.feed, lambda cluster: fetch_full_record(cluster, selected.record)
+            )
     except AdapterError as error:
         app.refuse(str(error))
         return
-    url, decoder = settings.schema_registry, decoder_of(settings, lambda: None)
-    registry = RegistryClient(url, PATIENCE_S, settings.via, settings.registry_trust) if url else None
-    form = SendAgainForm(app.state, await draft_of(record, decoder, registry), decoder)
+    url, decoder = settings.schema_registry, create_decoder(settings, lambda: None)
+    registry = RegistryClient(url, PREFETCH_TIMEOUT_S, settings.via, settings.registry_trust) if url else None
+    form = ResendForm(app.state, await create_resend_draft(record, decoder, registry), decoder)
     if await app.push_screen_wait(form) is not None:
         app.say(form.sentence)
     elif form.wants_new:

@@ -9,12 +9,12 @@ from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.schemas import SchemaId
 from ktui.adapters.records.record import Record
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Location, ScreenName
 
 _SCHEMA_FORMS: Final = frozenset({TextForm.AVRO, TextForm.PROTOBUF, TextForm.JSON_SCHEMA})
 
 
-def schemas_met(record: Record, decoder: Decoder) -> Iterator[tuple[SchemaId, str]]:
+def decoded_schemas(record: Record, decoder: Decoder) -> Iterator[tuple[SchemaId, str]]:
     """Yield the ID of each schema that decoded the record's value or key, together with the record's topic."""
     for part in (RecordPart.VALUE, RecordPart.KEY):
         schema = decoder.registry_schema_id(record, part)
@@ -22,10 +22,10 @@ def schemas_met(record: Record, decoder: Decoder) -> Iterator[tuple[SchemaId, st
             yield schema, record.topic
 
 
-def schema_place(record: Record | None, decoder: Decoder) -> Place | None:
+def schema_location(record: Record | None, decoder: Decoder) -> Location | None:
     """Return the Schemas screen location for the record's value schema, or else its key schema, or None."""
     if record is None:
         return None
     schemas = (decoder.registry_schema_id(record, part) for part in (RecordPart.VALUE, RecordPart.KEY))
     schema = next((schema for schema in schemas if schema is not None), None)
-    return None if schema is None else Place(ScreenName.SCHEMAS, record.topic, str(schema))
+    return None if schema is None else Location(ScreenName.SCHEMAS, record.topic, str(schema))

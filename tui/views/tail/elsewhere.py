@@ -12,28 +12,28 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.json_values import key_text
-from ktui.adapters.records.filters.traces import traces_of
+from ktui.adapters.records.filters.traces import extract_traces
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.search.topics import topics_of, words_of
+from ktui.adapters.records.search.topics import match_topics, split_topic_list
 from ktui.adapters.records.tail_start import EARLIEST, parse_start
-from ktui.adapters.typed.moments import written
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.adapters.typed.moments import format_timestamp_ms
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import LATEST_S
-from ktui.tui.views.messages import Go, Say
+from ktui.tui.text.times import MAX_TIMESTAMP_S
+from ktui.tui.views.messages import Navigate, Say
 from ktui.widgets.forms.form import FormScreen
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 
-BEFORE_MS: Final = 3_600_000
+LOOKBACK_MS: Final = 3_600_000
 """How long before the record the search starts by default, so that it also finds the record's origin."""
 _UNQUOTED_OPERAND: Final = re.compile(r"(?!(?i:null|and|or|not)$)\w[\w.:@/-]*")
 
 
-def ask_where_else(view: Widget, state: ConsoleState, decoder: Decoder, record: Record) -> None:
+def open_trace_form(view: Widget, state: ConsoleState, decoder: Decoder, record: Record) -> None:
     """Open the form that searches other topics for the record's key or trace ID, and start the search on submit."""
-    filters = dict(ways_to_follow(record, decoder))
+    filters = dict(trace_filters(record, decoder))
     if not filters:
         reason = "has no key" if record.key is None else "has a masked key"
         view.post_message(
@@ -45,12 +45,12 @@ def ask_where_else(view: Widget, state: ConsoleState, decoder: Decoder, record: 
         """Navigate to the search, unless the form was cancelled."""
         if values is not None:
             topics, start = _topic_patterns(values), values["start"].strip()
-            view.post_message(Go(Place(ScreenName.TAIL, topics, filters[values["what"]], start)))
+            view.post_message(Navigate(Location(ScreenName.TAIL, topics, filters[values["what"]], start)))
 
-    view.app.push_screen(ElsewhereForm(state, record, tuple(filters)), start_search)
+    view.app.push_screen(TraceForm(state, record, tuple(filters)), start_search)
 
 
-def ways_to_follow(record: Record, decoder: Decoder) -> Iterator[tuple[str, str]]:
+def trace_filters(record: Record, decoder: Decoder) -> Iterator[tuple[str, str]]:
     """Yield a label and a filter expression for the record's key, unless it is masked, and for each trace ID."""
     if record.key is not None and not decoder.is_masked(record.topic, RecordPart.KEY, record.headers):
         decoded = decoder.read_part(record, RecordPart.KEY)
@@ -59,20 +59,20 @@ def ways_to_follow(record: Record, decoder: Decoder) -> Iterator[tuple[str, str]
             text = key_text(decoded)
         expression = f"key={_quote_operand(text)}" if text.isprintable() else f"key:hex={record.key.hex()}"
         yield f"the key {safe(decoded.text[:200])}", expression
-    for trace in traces_of(record.headers):
+    for trace in extract_traces(record.headers):
         if trace.id.strip("0 "):
             yield f"{safe(trace.header)} {trace.id[:200]}", f"trace:id={_quote_operand(trace.id)}"
 
 
-class ElsewhereForm(FormScreen):
+class TraceForm(FormScreen):
     """A form that asks which key or trace ID to search for, in which topics, and from what time."""
 
     def __init__(self, state: ConsoleState, record: Record, ways: tuple[str, ...]) -> None:
         self._state = state
         self._scope_cache: dict[str, str | ConfigError] = {}
-        has_time = BEFORE_MS <= record.timestamp <= LATEST_S * 1000
+        has_time = LOOKBACK_MS <= record.timestamp <= MAX_TIMESTAMP_S * 1000
         start = (
-            written((record.timestamp - BEFORE_MS) // 1000 * 1000, state.times.shown_zone)
+            format_timestamp_ms((record.timestamp - LOOKBACK_MS) // 1000 * 1000, state.times.shown_zone)
             if has_time
             else str(EARLIEST)
         )
@@ -117,7 +117,7 @@ class ElsewhereForm(FormScreen):
         if text not in self._scope_cache and self._state.newest.knows_topics:
             sizes = {topic.name: topic.partition_count for topic in self._state.newest.topics}
             try:
-                names = topics_of(text, sizes)
+                names = match_topics(text, sizes)
                 partitions = counted(sum(sizes[name] for name in names), "partition")
                 self._scope_cache[text] = f"{counted(len(names), 'topic')} with {partitions}."
             except ConfigError as error:
@@ -127,7 +127,7 @@ class ElsewhereForm(FormScreen):
 
 def _topic_patterns(values: Mapping[str, str]) -> str:
     """Return the form's topic names and patterns as a comma-separated string."""
-    return ",".join(words_of(values["topics"].replace(" ", ",")))
+    return ",".join(split_topic_list(values["topics"].replace(" ", ",")))
 
 
 def _quote_operand(text: str) -> str:

@@ -19,7 +19,7 @@ _BATCH_SIZE: Final = 100
 """The number of records to write before yielding to the event loop."""
 
 
-async def export(records: Iterable[Record], topic: str, decoder: Decoder, now: float) -> str:
+async def export_records(records: Iterable[Record], topic: str, decoder: Decoder, now: float) -> str:
     """Write records to a new JSON Lines file in the current directory, and return a success or error message.
 
     An existing file is never overwritten.

@@ -9,12 +9,12 @@ from typing import Final
 
 from ktui.frozen import frozen
 from ktui.tui.text.sanitise import safe
-from ktui.widgets.text.cells import Align, Line, Run, Tone
+from ktui.widgets.text.cells import Align, Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit, text_width
 
 Path = tuple[str, ...]
 
-LARGEST: Final = 8 << 10
+MAX_PARSED_BYTES: Final = 8 << 10
 """The size of the largest value that is parsed. A whole screen of values may arrive ten times per second."""
 _MAX_DEPTH: Final = 2
 _MAX_COLUMN_WIDTH: Final = 24
@@ -29,18 +29,20 @@ _MIN_CONSTANT_SAMPLES: Final = 5
 """The number of records needed to conclude that a field always has the same value."""
 
 
-class Digits(str):
+class NumberLiteral(str):
     """A JSON number, kept as its original text."""
 
     __slots__ = ()
 
 
-def fields_of(text: str) -> Mapping[str, object] | None:
+def parse_json_object(text: str) -> Mapping[str, object] | None:
     """Parse a JSON object, keeping numbers as text. Return None if `text` is not a JSON object."""
     if text[:1] != "{":
         return None
     try:
-        parsed = json.loads(text, parse_int=Digits, parse_float=Digits, parse_constant=Digits)
+        parsed = json.loads(
+            text, parse_int=NumberLiteral, parse_float=NumberLiteral, parse_constant=NumberLiteral
+        )
     except (ValueError, RecursionError):
         return None
     return parsed if isinstance(parsed, dict) else None
@@ -55,10 +57,10 @@ class JsonColumn:
     width: int
     is_number: bool
 
-    def cell(self, value: object) -> Run:
+    def cell(self, value: object) -> TextRun:
         """Format a value to the column's width, right-aligned in a numeric column."""
         align = Align.RIGHT if self.is_number else Align.LEFT
-        return Run(fit(safe(written(value)), self.width, align))
+        return TextRun(fit(safe(format_json_value(value)), self.width, align))
 
 
 @frozen
@@ -87,15 +89,15 @@ class JsonColumns:
     def cells(self, content: Mapping[str, object], key: str) -> Line:
         """Format a JSON object with each field in its column, followed by the remaining fields if they fit."""
         values = dict(_scalar_fields(content))
-        runs: list[Run] = []
+        runs: list[TextRun] = []
         for column in self.columns:
-            runs += [column.cell(values.pop(column.path, "")), Run(" " * _GAP)]
+            runs += [column.cell(values.pop(column.path, "")), TextRun(" " * _GAP)]
         if self.room - self._field_width < _MIN_REST_WIDTH:
             return tuple(runs)
         hidden = {column.path for column in self.columns}
         hidden |= {path for path in self.dropped if _equals_key(values.get(path), key)}
         rest = _remove_fields(content, hidden)
-        return (*runs, Run(safe(written(rest)), Tone.MUTED)) if rest else tuple(runs)
+        return (*runs, TextRun(safe(format_json_value(rest)), Tone.MUTED)) if rest else tuple(runs)
 
     @property
     def _field_width(self) -> int:
@@ -115,7 +117,7 @@ class JsonColumns:
         return self if wide == self else wide
 
 
-def chosen(records: Sequence[tuple[str, Mapping[str, object] | None]], room: int) -> JsonColumns:
+def choose_columns(records: Sequence[tuple[str, Mapping[str, object] | None]], room: int) -> JsonColumns:
     """Choose the columns that fit in `room` cells for the fields that most of the records share.
 
     Each record is given as its key and its parsed JSON value.
@@ -140,7 +142,7 @@ def chosen(records: Sequence[tuple[str, Mapping[str, object] | None]], room: int
         title = path[-1] if names.count(path[-1]) == 1 and path[-1] != "id" else ".".join(path)
         width = max(text_width(title), _field_width(path, contents))
         if width <= _MAX_COLUMN_WIDTH and width + _GAP <= remaining:
-            is_number = all(isinstance(fields.get(path), Digits | None) for fields in contents)
+            is_number = all(isinstance(fields.get(path), NumberLiteral | None) for fields in contents)
             columns.append(JsonColumn(path, safe(title), width, is_number))
             remaining -= width + _GAP
     order = {path: index for index, path in enumerate(shared)}
@@ -148,10 +150,10 @@ def chosen(records: Sequence[tuple[str, Mapping[str, object] | None]], room: int
     return JsonColumns(tuple(columns), dropped, room)
 
 
-def written(value: object) -> str:
+def format_json_value(value: object) -> str:
     """Format a parsed JSON value on one line. Numbers keep their original text, and a top-level string is unquoted."""
     match value:
-        case Digits():
+        case NumberLiteral():
             return str(value)
         case None | bool():
             return json.dumps(value)
@@ -167,9 +169,9 @@ def _format_nested(value: object) -> str:
         return "{" + ", ".join(f"{name}: {_format_nested(inner)}" for name, inner in value.items()) + "}"
     if isinstance(value, list):
         return "[" + ", ".join(map(_format_nested, value)) + "]"
-    if isinstance(value, str) and not isinstance(value, Digits):
+    if isinstance(value, str) and not isinstance(value, NumberLiteral):
         return json.dumps(value, ensure_ascii=False)
-    return written(value)
+    return format_json_value(value)
 
 
 def _scalar_fields(content: Mapping[str, object], parent: Path = ()) -> Iterator[tuple[Path, object]]:
@@ -196,7 +198,7 @@ def _is_constant(path: Path, contents: Sequence[Mapping[Path, object]]) -> bool:
     """Return whether the field has the same value in all the objects, given enough of them to judge."""
     return (
         len(contents) >= _MIN_CONSTANT_SAMPLES
-        and len({written(content.get(path)) for content in contents}) == 1
+        and len({format_json_value(content.get(path)) for content in contents}) == 1
     )
 
 
@@ -207,7 +209,7 @@ def _equals_key(value: object, key: str) -> bool:
 
 def _field_width(path: Path, contents: Sequence[Mapping[Path, object]]) -> int:
     """Return the display width of the field's widest value."""
-    widths = (text_width(safe(written(content[path]))) for content in contents if path in content)
+    widths = (text_width(safe(format_json_value(content[path]))) for content in contents if path in content)
     return max(widths, default=0)
 
 

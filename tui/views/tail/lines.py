@@ -8,23 +8,23 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from ktui.adapters.common.decoded_text import Reading, RecordPart, TextForm
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.decoding.plain import start_of, text_of
-from ktui.adapters.records.filters.doubts import doubt_of
+from ktui.adapters.records.decoding.plain import decode_prefix, decode_text
+from ktui.adapters.records.filters.doubts import syntax_hint
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_start import Back, Earliest, Latest, Offset, Since, Start, StartOffsets
-from ktui.adapters.records.tail_view import Counts, TailSnapshot, TailState, Window
+from ktui.adapters.records.tail_start import Earliest, LastRecords, Latest, Offset, Since, Start, StartOffsets
+from ktui.adapters.records.tail_view import RecordWindow, TailCounts, TailSnapshot, TailState
 from ktui.aliases import method_aliases
-from ktui.tui.lists.search_words import how_far
+from ktui.tui.lists.search_words import describe_search_progress
 from ktui.tui.text.formats import UNKNOWN, counted, number, rate
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from ktui.tui.text.words import ABSENT, EMPTY
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.tail.json_columns import LARGEST, JsonColumns, chosen, fields_of
+from ktui.tui.views.tail.json_columns import MAX_PARSED_BYTES, JsonColumns, choose_columns, parse_json_object
 from ktui.widgets.lines.segments import StatusSegment
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit, text_width
 
 TOO_LARGE: Final = "The value is too large to copy. Open the record and press ctrl+e to export it."
@@ -35,7 +35,7 @@ _SETTLED_SAMPLE_SIZE: Final = 20
 """The number of records after which the choice of columns is final, so that they do not change while being read."""
 _MIN_KEY_WIDTH: Final = 6
 _LINE_BREAKS: Final = re.compile(r"\s*[\r\n]\s*")
-_DECODE_WARNING: Final = Run("▲ ", Tone.WARN)
+_DECODE_WARNING: Final = TextRun("▲ ", Tone.WARN)
 """The symbol in front of a value that was not fully decoded. The record's page gives the reason."""
 _TYPE_COLUMN: Final = "record"
 """The title of the column that shows the type of each record."""
@@ -72,14 +72,14 @@ ABOUT: Final = HelpPage(
     time_of="format_time",
 )
 @dataclass
-class TailLook:
+class TailLineFormatter:
     """A formatter that turns records into the aligned lines of the record list.
 
     `key_width` and the other column widths grow to fit the records seen so far, and never shrink.
     """
 
     decoder: Decoder
-    times: Times
+    times: TimeFormatter
     width: int
     now: float
     key_width: int = _MIN_KEY_WIDTH
@@ -89,7 +89,7 @@ class TailLook:
     _judged: int = 0
     """The number of records that the columns were chosen from."""
 
-    def is_valid_for(self, times: Times, width: int, now: float) -> bool:
+    def is_valid_for(self, times: TimeFormatter, width: int, now: float) -> bool:
         """Return whether the lines formatted so far are still correct for these time settings, width and time.
 
         The date matters because today's records are shown without one.
@@ -129,7 +129,7 @@ class TailLook:
         elif not self.columns or len(records) > self._judged:
             self._judged = len(records)
             keys = [self.decode_key(record).text for record in records]
-            self.columns = chosen(list(zip(keys, contents, strict=True)), available)
+            self.columns = choose_columns(list(zip(keys, contents, strict=True)), available)
 
     @property
     def _value_column_start(self) -> int:
@@ -140,12 +140,12 @@ class TailLook:
     def json_fields(self, record: Record) -> Mapping[str, object] | None:
         """Return the fields of the record's value with masking applied, or None if it is not a small JSON object."""
         value = record.value
-        if value is None or record.cut or len(value) > LARGEST:
+        if value is None or record.cut or len(value) > MAX_PARSED_BYTES:
             return None
         if self.decoder.is_plain(record.topic, record.headers):
-            return fields_of(text_of(value)) if value[:1] == b"{" else None
+            return parse_json_object(decode_text(value)) if value[:1] == b"{" else None
         decoded = self.decoder.read_part(record, RecordPart.VALUE)
-        fields = fields_of(decoded.text) if decoded.is_json else None
+        fields = parse_json_object(decoded.text) if decoded.is_json else None
         return (
             {_TYPE_COLUMN: decoded.short_type, **fields}
             if fields is not None and decoded.type_name
@@ -159,9 +159,9 @@ class TailLook:
             f"{time:<{TIME_WIDTH}}", f"{partition:<{self.partition_width}}", f"{offset:>{self.offset_width}}",
             f"{key:<{self.key_width}}", self.columns.heading() or value,
         )  # fmt: skip
-        return (Run(_GAP.join(titles), Tone.MUTED),)
+        return (TextRun(_GAP.join(titles), Tone.MUTED),)
 
-    def decode_key(self, record: Record) -> Reading:
+    def decode_key(self, record: Record) -> DecodedText:
         """Decode the record's key. Keys of Kafka's internal records show only their field values, to save space."""
         decoded = self.decoder.read_part(record, RecordPart.KEY)
         if decoded.form is not TextForm.KAFKA:
@@ -174,13 +174,13 @@ class TailLook:
         JSON fields are shown in columns if any were chosen.
         """
         return (
-            Run(
+            TextRun(
                 f"{self.format_time(record):<{TIME_WIDTH}}  {record.partition:<{self.partition_width}}"
                 f"  {record.offset:>{self.offset_width},}  ",
                 Tone.MUTED,
             ),
             self._key_cell(record),
-            Run(_GAP),
+            TextRun(_GAP),
             *self._value_cell(record),
         )
 
@@ -199,29 +199,29 @@ class TailLook:
             return f"{record_time:%H:%M:%S}.{record.timestamp % 1000:03d}"
         return f"{record_time:%b %d %H:%M}" if record_time.year == today.year else f"{record_time:%Y-%m-%d}"
 
-    def _key_cell(self, record: Record) -> Run:
+    def _key_cell(self, record: Record) -> TextRun:
         """Format the record's key to the width of the key column."""
         decoded = self.decode_key(record)
         if decoded.form is TextForm.NULL:
-            return Run(fit(ABSENT, self.key_width), Tone.MUTED)
-        return Run(fit(one_line(decoded.text, self.max_key_width), self.key_width), Tone.ACCENT)
+            return TextRun(fit(ABSENT, self.key_width), Tone.MUTED)
+        return TextRun(fit(one_line(decoded.text, self.max_key_width), self.key_width), Tone.ACCENT)
 
     def _value_cell(self, record: Record) -> Line:
         """Format the record's value as JSON columns or as one line of text, or as a placeholder if it is null
         or empty.
         """
         if record.value is None:
-            return (Run(ABSENT, Tone.MUTED),)
+            return (TextRun(ABSENT, Tone.MUTED),)
         if not record.value and not record.cut:
-            return (Run(EMPTY, Tone.MUTED),)
+            return (TextRun(EMPTY, Tone.MUTED),)
         if self.columns and (content := self.json_fields(record)) is not None:
             return self.columns.cells(content, self.decode_key(record).text)
         if self.decoder.is_plain(record.topic, record.headers) and len(record.value) > _MAX_NUMBER_BYTES:
-            return (Run(one_line(start_of(record.value, self.width), self.width)),)
+            return (TextRun(one_line(decode_prefix(record.value, self.width), self.width)),)
         decoded = self.decoder.read_part(record, RecordPart.VALUE)
         mark = (_DECODE_WARNING,) if decoded.note and not decoded.is_json else ()
-        type_label = (Run(f"{safe(decoded.short_type)} ", Tone.MUTED),) if decoded.type_name else ()
-        return (*mark, *type_label, Run(one_line(decoded.text, self.width)))
+        type_label = (TextRun(f"{safe(decoded.short_type)} ", Tone.MUTED),) if decoded.type_name else ()
+        return (*mark, *type_label, TextRun(one_line(decoded.text, self.width)))
 
 
 def one_line(text: str, most: int) -> str:
@@ -237,8 +237,8 @@ def one_line(text: str, most: int) -> str:
 class RecordLines:
     """The line source of the record list, which formats a window of records on demand and caches the lines."""
 
-    window: Window
-    look: TailLook
+    window: RecordWindow
+    look: TailLineFormatter
     _made: dict[int, Line] = field(default_factory=dict)
 
     @property
@@ -263,20 +263,20 @@ class RecordLines:
             formatted = self._made[number] = self.look.line(record, self.window.get(number - 1))
         return formatted
 
-    def with_window(self, window: Window) -> RecordLines:
+    def with_window(self, window: RecordWindow) -> RecordLines:
         """Return a source for a later window of the same list that shares the cached lines."""
         return RecordLines(window, self.look, self._made)
 
 
 def title(topic: str, view: TailSnapshot | None, filter_text: str, *, is_masked: bool) -> Line:
     """Format the screen title, such as `orders  key = c42   1 of 6 partitions: 4 (murmur2, 600 samples)`."""
-    runs = [Run(safe(topic), Tone.TITLE)]
+    runs = [TextRun(safe(topic), Tone.TITLE)]
     if filter_text:
-        runs += [Run("  "), Run(safe(_format_filter(view, filter_text)), Tone.ACCENT)]
+        runs += [TextRun("  "), TextRun(safe(_format_filter(view, filter_text)), Tone.ACCENT)]
     if view is not None:
-        runs += [Run("   "), *_describe_partitions(view)]
+        runs += [TextRun("   "), *_describe_partitions(view)]
     if is_masked:
-        runs += [Run("  masked", Tone.MUTED)]
+        runs += [TextRun("  masked", Tone.MUTED)]
     return tuple(runs)
 
 
@@ -291,7 +291,7 @@ def _format_filter(snapshot: TailSnapshot | None, text: str) -> str:
     return f"key = {key}" if is_key_only and key != text else text
 
 
-def _describe_partitions(snapshot: TailSnapshot) -> Sequence[Run]:
+def _describe_partitions(snapshot: TailSnapshot) -> Sequence[TextRun]:
     """Describe which of the topic's partitions are being read, and why."""
     total, read = len(snapshot.places), snapshot.partitions_read
     evidence = snapshot.evidence
@@ -299,14 +299,14 @@ def _describe_partitions(snapshot: TailSnapshot) -> Sequence[Run]:
         return ()
     if evidence.partition is not None:
         basis = f"({evidence.partitioner}, {counted(evidence.samples, 'sample')})"
-        return (Run(f"1 of {total} partitions: {evidence.partition} {basis}", Tone.NORMAL),)
+        return (TextRun(f"1 of {total} partitions: {evidence.partition} {basis}", Tone.NORMAL),)
     if len(read) < total:
         listed = ",".join(map(str, read[:6])) + ("…" if len(read) > 6 else "")
-        return (Run(f"{len(read)} of {total} partitions: {listed}"),)
+        return (TextRun(f"{len(read)} of {total} partitions: {listed}"),)
     count = counted(total, "partition")
     if evidence.why_all:
-        return (Run(f"all {count}"), Run(f": {safe(evidence.why_all)}", Tone.MUTED, is_spare=True))
-    return (Run(count, Tone.MUTED),)
+        return (TextRun(f"all {count}"), TextRun(f": {safe(evidence.why_all)}", Tone.MUTED, is_spare=True))
+    return (TextRun(count, Tone.MUTED),)
 
 
 def state_remark(view: TailSnapshot | None, *, is_following: bool, newer: int, key: str) -> Line:
@@ -315,23 +315,23 @@ def state_remark(view: TailSnapshot | None, *, is_following: bool, newer: int, k
     `key` is the keyboard key that resumes following.
     """
     if view is None:
-        return (Run("starting", Tone.MUTED),)
+        return (TextRun("starting", Tone.MUTED),)
     if view.state is TailState.ENDED:
-        return (Run("ended", Tone.WARN),)
+        return (TextRun("ended", Tone.WARN),)
     if not is_following:
         return (
-            Run(
+            TextRun(
                 f"Paused, {newer:,} new ({key} to follow)" if newer else f"Paused ({key} to follow)",
                 Tone.ACCENT,
             ),
         )
     if view.state is TailState.SAMPLING:
-        return (Run("detecting the partitioner", Tone.MUTED),)
+        return (TextRun("detecting the partitioner", Tone.MUTED),)
     if view.state is TailState.STARTING:
-        return (Run("starting", Tone.MUTED),)
-    if (progress := how_far(view)) is not None:
-        return (Run(progress, Tone.ACCENT),)
-    return (Run(_FOLLOWING_LABEL, Tone.GOOD),)
+        return (TextRun("starting", Tone.MUTED),)
+    if (progress := describe_search_progress(view)) is not None:
+        return (TextRun(progress, Tone.ACCENT),)
+    return (TextRun(_FOLLOWING_LABEL, Tone.GOOD),)
 
 
 def counts_line(view: TailSnapshot, *, width: int, key: str) -> tuple[StatusSegment, ...]:
@@ -363,41 +363,48 @@ def _count_segments(
     live_suffix = ", then live" if snapshot.spec.follows and snapshot.state is not TailState.ENDED else ""
     parts = [
         StatusSegment(
-            (Run(summary), Run(f": {safe(start_words(snapshot.spec.start))}{live_suffix}", Tone.MUTED))
+            (
+                TextRun(summary),
+                TextRun(f": {safe(describe_start(snapshot.spec.start))}{live_suffix}", Tone.MUTED),
+            )
         )
     ]
-    if is_filtered and counts.matched and isinstance(snapshot.spec.start, Back):
-        parts.append(StatusSegment((Run(f"{key} to search further back", Tone.WARN),), rank=4))
+    if is_filtered and counts.matched and isinstance(snapshot.spec.start, LastRecords):
+        parts.append(StatusSegment((TextRun(f"{key} to search further back", Tone.WARN),), rank=4))
     if counts.dropped:
         parts.append(
-            StatusSegment((Run(f"showing the newest {format_count(counts.shown)}", Tone.MUTED),), rank=1)
+            StatusSegment((TextRun(f"showing the newest {format_count(counts.shown)}", Tone.MUTED),), rank=1)
         )
     if counts.behind:
-        parts.append(StatusSegment((Run(f"{format_count(counts.behind)} to read", Tone.ACCENT),)))
+        parts.append(StatusSegment((TextRun(f"{format_count(counts.behind)} to read", Tone.ACCENT),)))
     if counts.lost:
         parts.append(
-            StatusSegment((Run(f"{format_count(counts.lost)} deleted before being read", Tone.BAD),))
+            StatusSegment((TextRun(f"{format_count(counts.lost)} deleted before being read", Tone.BAD),))
         )
     if counts.damaged:
-        parts.append(StatusSegment((Run(f"{format_count(counts.damaged)} unreadable batches", Tone.BAD),)))
+        parts.append(
+            StatusSegment((TextRun(f"{format_count(counts.damaged)} unreadable batches", Tone.BAD),))
+        )
     if counts.held_back:
         text = f"{format_count(counts.held_back)} blocked by an open transaction"
-        parts.append(StatusSegment((Run(text, Tone.WARN),), rank=2))
+        parts.append(StatusSegment((TextRun(text, Tone.WARN),), rank=2))
     if counts.bytes_per_s >= _MIN_SHOWN_RATE:
-        parts.append(StatusSegment((Run(pace(counts, snapshot.spec.bytes_per_s), Tone.MUTED),), rank=3))
+        parts.append(
+            StatusSegment((TextRun(format_read_rate(counts, snapshot.spec.bytes_per_s), Tone.MUTED),), rank=3)
+        )
     return tuple(parts)
 
 
-def start_words(start: Start) -> str:
+def describe_start(start: Start) -> str:
     """Describe a start position, as in `from the beginning`."""
     match start:
         case Latest():
             return "from now on"
         case Earliest():
             return "from the beginning"
-        case Back(count=1):
+        case LastRecords(count=1):
             return "last record per partition"
-        case Back(count):
+        case LastRecords(count):
             return f"last {count:,} per partition"
         case Offset(offset):
             return f"from offset {offset:,}"
@@ -407,7 +414,7 @@ def start_words(start: Start) -> str:
             return f"since {start}"
 
 
-def pace(counts: Counts, budget: int | None) -> str:
+def format_read_rate(counts: TailCounts, budget: int | None) -> str:
     """Format the read rate and its limit, as in `2.1 MB/s (limit 10)`."""
     current = f"{counts.bytes_per_s / 1e6:.1f} MB/s"
     return f"{current}, no limit" if budget is None else f"{current} (limit {megabytes(budget)})"
@@ -418,35 +425,35 @@ def megabytes(value: int) -> str:
     return f"{value / 1e6:.3g}"
 
 
-def budget_sentence(budget: int | None) -> str:
+def rate_limit_message(budget: int | None) -> str:
     """Return the message that confirms a new rate limit, given in bytes per second or as None for no limit."""
     return "Rate limit removed." if budget is None else f"Rate limit: {megabytes(budget)} MB/s."
 
 
-def end_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line, ...]:
+def footnote_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line, ...]:
     """Return up to two lines for below the list: why the tail ended, then warnings, then its newest notes."""
     lines: list[Line] = []
     if failure is not None:
-        lines.append((Run(f"▲ {safe(failure)}", Tone.WARN),))
+        lines.append((TextRun(f"▲ {safe(failure)}", Tone.WARN),))
     if view is None:
         return tuple(lines)
     if view.state is TailState.ENDED and view.sentence and failure is None:
-        lines.append((Run(f"▲ {safe(view.sentence)}", Tone.WARN),))
+        lines.append((TextRun(f"▲ {safe(view.sentence)}", Tone.WARN),))
     is_idle = view.state in (TailState.ENDED, TailState.WAITING) and not view.counts.behind
     has_no_matches = is_idle and view.counts.seen and not view.counts.matched
-    filter_hint = doubt_of(view.spec.filter) if has_no_matches else None
+    filter_hint = syntax_hint(view.spec.filter) if has_no_matches else None
     if filter_hint is not None:
-        lines.append((Run(safe(filter_hint), Tone.WARN),))
+        lines.append((TextRun(safe(filter_hint), Tone.WARN),))
     lines += [
-        (Run(safe(partition.trouble), Tone.WARN),)
+        (TextRun(safe(partition.trouble), Tone.WARN),)
         for partition in view.places
         if partition.is_read and partition.trouble
     ][:1]
-    lines += [(Run(safe(note), Tone.MUTED),) for note in reversed(view.notes)]
+    lines += [(TextRun(safe(note), Tone.MUTED),) for note in reversed(view.notes)]
     return tuple(lines[:2])
 
 
-def nothing_yet(view: TailSnapshot, key: str) -> str:
+def empty_list_message(view: TailSnapshot, key: str) -> str:
     """Return the text to show while the list has no records. `key` is the keyboard key that searches further back."""
     if view.state is TailState.ENDED:
         return ""
@@ -454,9 +461,9 @@ def nothing_yet(view: TailSnapshot, key: str) -> str:
         return "Reading…"
     start = view.spec.start
     if view.spec.filter.matches_all:
-        is_empty = isinstance(start, Back | Earliest) and not view.counts.lost
+        is_empty = isinstance(start, LastRecords | Earliest) and not view.counts.lost
         return f"{'This topic is empty' if is_empty else 'No records yet'}. New records will appear here."
     no_matches = f"No matches in {counted(view.counts.seen, 'record')}"
     if isinstance(start, Earliest):
         return f"{no_matches} (searched from the beginning). Waiting for new records."
-    return f"{no_matches} ({safe(start_words(start))}). Press {key} to search further back, or wait for new records."
+    return f"{no_matches} ({safe(describe_start(start))}). Press {key} to search further back, or wait for new records."

@@ -11,7 +11,7 @@ from textual.geometry import Size
 from ktui.adapters.records.record import Record
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.tail.record_text import RecordLook, lines_below, lines_beside
+from ktui.tui.views.tail.record_text import RecordDisplayOptions, lines_below, lines_beside
 from ktui.widgets.lines.line_widget import Note
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.tail_lines import GUTTER, TailLines
@@ -81,7 +81,7 @@ class ListAndRecord(Container):
         """Show the column headings above the list."""
         self._heading.show(heading)
 
-    def show_record(self, record: Record | None, place: str, look: RecordLook, now: float) -> None:
+    def show_record(self, record: Record | None, place: str, look: RecordDisplayOptions, now: float) -> None:
         """Show a record in the record pane, or clear the pane if `record` is None.
 
         `place` is the record's position for the title, such as `3 of 28 records`.
@@ -105,6 +105,6 @@ class ListAndRecord(Container):
             self._record.border_title = Content(title)
 
 
-def place_of(number: int, count: int) -> str:
+def format_position(number: int, count: int) -> str:
     """Format a record's position in the list, as in `3 of 28 records`."""
     return f"{number:,} of {counted(count, 'record')}"

@@ -7,12 +7,12 @@ from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_view import TailSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.views.tail.by_schema import schemas_met
-from ktui.tui.views.tail.lines import RecordLines, TailLook, nothing_yet
-from ktui.tui.views.tail.list_and_record import ListAndRecord, place_of
-from ktui.tui.views.tail.record_text import RecordLook
-from ktui.tui.views.tail.run import EMPTY_WINDOW, identity, number_of
-from ktui.tui.views.tail.search_lines import SearchLook
+from ktui.tui.views.tail.by_schema import decoded_schemas
+from ktui.tui.views.tail.lines import RecordLines, TailLineFormatter, empty_list_message
+from ktui.tui.views.tail.list_and_record import ListAndRecord, format_position
+from ktui.tui.views.tail.record_text import RecordDisplayOptions
+from ktui.tui.views.tail.run import EMPTY_WINDOW, find_line_number, record_identity
+from ktui.tui.views.tail.search_lines import SearchLineFormatter
 
 
 @method_aliases(
@@ -30,8 +30,8 @@ class RecordList:
         self._lines = halves.lines
         self._decoder = decoder
         self._state = state
-        self._formatter_class: type[TailLook] = TailLook
-        self.look: TailLook | None = None
+        self._formatter_class: type[TailLineFormatter] = TailLineFormatter
+        self.look: TailLineFormatter | None = None
         """The current line formatter, or None if the lines must be formatted again."""
         self.revision: int | None = None
         """The revision of the filter that produced the displayed records."""
@@ -40,7 +40,7 @@ class RecordList:
 
     def reset(self, *, is_search: bool) -> None:
         """Clear the list for a new topic or for a search of several topics."""
-        self._formatter_class = SearchLook if is_search else TailLook
+        self._formatter_class = SearchLineFormatter if is_search else TailLineFormatter
         self._lines.restart_with(RecordLines(EMPTY_WINDOW, self._reset_formatter()))
 
     @property
@@ -64,22 +64,24 @@ class RecordList:
     def has_newer(self) -> bool:
         """Return whether the list is following and has moved past the record in the record pane."""
         current, shown = self.cursor_record if self._lines.is_following else None, self.in_full
-        return current is not None and (shown is None or identity(current) != identity(shown))
+        return current is not None and (shown is None or record_identity(current) != record_identity(shown))
 
     def update_record_pane(self) -> None:
         """Show the record under the cursor in the record pane. While following, that is the newest record."""
         record, window = self.cursor_record, getattr(self._lines.shown, "window", EMPTY_WINDOW)
         self.in_full, state = record, self._state
-        position = place_of((self._lines.cursor or 0) - window.first + 1, len(window))
+        position = format_position((self._lines.cursor or 0) - window.first + 1, len(window))
         # The list grows faster than the position is redrawn.
         position = "" if self._lines.is_following else position
-        self._panes.show_record(record, position, RecordLook(self._decoder, state.times), state.now())
-        state.schemas_met.update(schemas_met(record, self._decoder) if record is not None else ())
+        self._panes.show_record(
+            record, position, RecordDisplayOptions(self._decoder, state.times), state.now()
+        )
+        state.schemas_met.update(decoded_schemas(record, self._decoder) if record is not None else ())
 
     def stop_following(self, view: TailSnapshot | None) -> None:
         """Stop following new records, and put the cursor on the selected record."""
         record = self.selected_record if self._lines.is_following else None
-        number = None if view is None or record is None else number_of(view, record)
+        number = None if view is None or record is None else find_line_number(view, record)
         self._lines.follow(False)
         if number is not None:
             self._lines.go_to(number)
@@ -98,10 +100,10 @@ class RecordList:
         formatter = self.look or self._reset_formatter()
         layout = formatter.layout
         formatter.widen(window.between(window.end - max(1, lines.size.height), window.end))
-        if isinstance(formatter, SearchLook):
+        if isinstance(formatter, SearchLineFormatter):
             formatter.widen_topic_column(view)
         self._panes.show_heading(formatter.heading() if len(window) else ())
-        lines.empty_text = nothing_yet(view, self._state.key("from"))
+        lines.empty_text = empty_list_message(view, self._state.key("from"))
         shown = lines.shown
         if self.revision != view.filter_revision:
             self._replace_list(view, formatter)
@@ -111,17 +113,17 @@ class RecordList:
             lines.show(RecordLines(window, formatter))
         self.revision = view.filter_revision
 
-    def _replace_list(self, snapshot: TailSnapshot, formatter: TailLook) -> None:
+    def _replace_list(self, snapshot: TailSnapshot, formatter: TailLineFormatter) -> None:
         """Show the results of a new filter, keeping the cursor on its record if that record is still listed."""
         source = RecordLines(snapshot.window, formatter)
         if self._lines.is_following:
             self._lines.restart_with(source)
             return
         current = self.cursor_record
-        number = None if current is None else number_of(snapshot, current)
+        number = None if current is None else find_line_number(snapshot, current)
         self._lines.show(source, cursor=snapshot.window.end if number is None else number)
 
-    def _reset_formatter(self) -> TailLook:
+    def _reset_formatter(self) -> TailLineFormatter:
         """Create, store and return a line formatter for the current width and time."""
         state = self._state
         self.look = self._formatter_class(self._decoder, state.times, self._panes.line_width, state.now())

@@ -6,27 +6,27 @@ from collections.abc import Iterator, Sequence
 from enum import StrEnum
 from typing import Final
 
-from ktui.adapters.common.decoded_text import Reading, RecordPart, TextForm
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.dead_letters.conventions import CONVENTIONS
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.decoding.json_text import is_json, laid_out
+from ktui.adapters.records.decoding.json_text import indent_json, is_json
 from ktui.adapters.records.decoding.plain import hex_lines, possible_forms, read_as
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_view import TailSnapshot
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
-from ktui.tui.text.formats import age, counted, size_in_words
+from ktui.tui.text.formats import age, counted, size_with_unit
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import Times
-from ktui.tui.views.tail.json_colours import coloured
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.tail.json_colours import highlight_json
+from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width, head, text_width, wrap_line
 
-MOST_COPIED: Final = 64 << 10
+MAX_COPY_BYTES: Final = 64 << 10
 """The size of the largest value that can be copied. Terminals accept about this much through OSC 52."""
-FIRST_BYTES: Final = 16 << 10
+INITIAL_VALUE_BYTES: Final = 16 << 10
 """The number of bytes of a value that are shown at first."""
-MOST_BYTES: Final = 1 << 20
+MAX_VALUE_BYTES: Final = 1 << 20
 """The maximum number of bytes of a value that are ever shown. An export contains the whole value."""
 _MAX_HEADERS: Final = 1_000
 _MAX_HEADER_BYTES: Final = 4_096
@@ -61,36 +61,36 @@ class ValueMode(StrEnum):
 
 @method_aliases(beginning_of="decode_value_prefix", key_of="decode_key", value_of="decode_value")
 @frozen
-class RecordLook:
+class RecordDisplayOptions:
     """The decoder and options for displaying one record. `most_bytes` limits how much of the value is shown."""
 
     decoder: Decoder
-    times: Times
+    times: TimeFormatter
     mode: ValueMode = ValueMode.PRETTY
-    most_bytes: int = FIRST_BYTES
+    most_bytes: int = INITIAL_VALUE_BYTES
     width: int = 80
 
-    def decode_value(self, record: Record) -> Reading:
+    def decode_value(self, record: Record) -> DecodedText:
         """Decode the record's whole value."""
         return self.decoder.read_part(record, RecordPart.VALUE)
 
-    def decode_value_prefix(self, record: Record) -> Reading:
+    def decode_value_prefix(self, record: Record) -> DecodedText:
         """Decode only as much of the value as is displayed, which is fast even for a large value."""
         return self.decoder.read_part(record, RecordPart.VALUE, self.most_bytes)
 
-    def decode_key(self, record: Record) -> Reading:
+    def decode_key(self, record: Record) -> DecodedText:
         return self.decoder.read_part(record, RecordPart.KEY)
 
 
 def record_title(record: Record) -> Line:
     """Format the record's topic, partition and offset as a title."""
     return (
-        Run(safe(record.topic), Tone.TITLE),
-        Run(f"  partition {record.partition}  offset {record.offset:,}"),
+        TextRun(safe(record.topic), Tone.TITLE),
+        TextRun(f"  partition {record.partition}  offset {record.offset:,}"),
     )
 
 
-def record_lines(record: Record, look: RecordLook, why: str) -> tuple[Line, ...]:
+def record_lines(record: Record, look: RecordDisplayOptions, why: str) -> tuple[Line, ...]:
     """Return all the lines of a record's page, truncated and wrapped to the width.
 
     `why` explains why the record is in its partition.
@@ -98,55 +98,57 @@ def record_lines(record: Record, look: RecordLook, why: str) -> tuple[Line, ...]
     return tuple(piece for line in _page_lines(record, look, why) for piece in _hard_wrap(line, look.width))
 
 
-def lines_beside(record: Record, look: RecordLook, now: float) -> tuple[Line, ...]:
+def lines_beside(record: Record, look: RecordDisplayOptions, now: float) -> tuple[Line, ...]:
     """Return the lines for the pane beside the list: time, partition, offset, size, the first headers and the value."""
     headers = look.decoder.masked_headers(record)[:_MAX_PANE_HEADERS]
     lines = [
         (_label("time"), *_timestamp_and_age(record, look, now)),
-        (_label("partition"), Run(str(record.partition)), *_offset_and_size(record)),
-        *((_label(name), Run(_header_text(name, content or b""))) for name, content in headers),
+        (_label("partition"), TextRun(str(record.partition)), *_offset_and_size(record)),
+        *((_label(name), TextRun(_header_text(name, content or b""))) for name, content in headers),
         (),
         *_value_lines(record, look.decode_value_prefix(record), look),
     ]
     return tuple(piece for line in lines for piece in _hard_wrap(line, look.width))
 
 
-def lines_below(record: Record, look: RecordLook, now: float, height: int) -> tuple[Line, ...]:
+def lines_below(record: Record, look: RecordDisplayOptions, now: float, height: int) -> tuple[Line, ...]:
     """Return the lines for the short pane below the list: the value, then one line of metadata.
 
     JSON gets one line per field only if that fits in `height`.
     """
     text = _truncate(look.decode_value_prefix(record).text, _MAX_BELOW_CHARS)
-    parts = laid_out(text) if is_json(text) else [" ".join(text.split())]
+    parts = indent_json(text) if is_json(text) else [" ".join(text.split())]
     if len(parts) >= height:
         parts = [" ".join(part.strip() for part in parts)]
-    values = [coloured(part) for part in parts] if is_json(text) else [(Run(safe(parts[0])),)]
+    values = [highlight_json(part) for part in parts] if is_json(text) else [(TextRun(safe(parts[0])),)]
     metadata = (
-        Run("partition ", Tone.MUTED),
-        Run(str(record.partition)),
+        TextRun("partition ", Tone.MUTED),
+        TextRun(str(record.partition)),
         *_offset_and_size(record),
-        Run("   "),
+        TextRun("   "),
     )
     shown = (piece for value in values for piece in wrap_line(value, look.width))
     return (*shown, (*metadata, *_timestamp_and_age(record, look, now)))
 
 
-def _label(text: str) -> Run:
+def _label(text: str) -> TextRun:
     """Format `text` as a muted label, padded to the width of the label column."""
-    return Run(f"{safe(text):<{_LABEL_WIDTH - 1}} ", Tone.MUTED)
+    return TextRun(f"{safe(text):<{_LABEL_WIDTH - 1}} ", Tone.MUTED)
 
 
 def _offset_and_size(record: Record) -> Line:
     """Format the record's offset and size with their labels."""
     return (
-        Run("   offset ", Tone.MUTED), Run(f"{record.offset:,}"),
-        Run("   size ", Tone.MUTED), Run(size_in_words(record.size)),
+        TextRun("   offset ", Tone.MUTED), TextRun(f"{record.offset:,}"),
+        TextRun("   size ", Tone.MUTED), TextRun(size_with_unit(record.size)),
     )  # fmt: skip
 
 
-def _timestamp_and_age(record: Record, options: RecordLook, now: float) -> Line:
+def _timestamp_and_age(record: Record, options: RecordDisplayOptions, now: float) -> Line:
     """Format the record's timestamp, followed by its age."""
-    return Run(safe(_format_timestamp(record, options.times))), Run(_format_age(record, now), Tone.MUTED)
+    return TextRun(safe(_format_timestamp(record, options.times))), TextRun(
+        _format_age(record, now), Tone.MUTED
+    )
 
 
 def _format_age(record: Record, now: float) -> str:
@@ -155,10 +157,10 @@ def _format_age(record: Record, now: float) -> str:
     return f"  {age(seconds)} ago" if record.timestamp >= 0 and seconds >= _MIN_SHOWN_AGE_S else ""
 
 
-def _page_lines(record: Record, options: RecordLook, partition_reason: str) -> Iterator[Line]:
+def _page_lines(record: Record, options: RecordDisplayOptions, partition_reason: str) -> Iterator[Line]:
     """Yield the unwrapped lines of a record's page: metadata, key, headers and value."""
-    yield _labelled_line("time", time_words(record, options.times))
-    yield _labelled_line("size", f"{size_in_words(record.size)} (key, value and headers)")
+    yield _labelled_line("time", describe_timestamp(record, options.times))
+    yield _labelled_line("size", f"{size_with_unit(record.size)} (key, value and headers)")
     yield _labelled_line("partition", partition_reason)
     yield ()
     key = options.decode_key(record)
@@ -172,12 +174,12 @@ def _page_lines(record: Record, options: RecordLook, partition_reason: str) -> I
     yield from _value_lines(record, value, options)
 
 
-def _value_lines(record: Record, value: Reading, options: RecordLook) -> Iterator[Line]:
+def _value_lines(record: Record, value: DecodedText, options: RecordDisplayOptions) -> Iterator[Line]:
     """Yield the record's value in the selected display mode, with a note if part of it is not shown."""
     size = len(record.value or b"") + record.cut
     if options.mode is ValueMode.HEX and value.shows_bytes and record.value is not None:
         shown = record.value[: options.most_bytes]
-        yield from ((Run(text),) for text in hex_lines(shown))
+        yield from ((TextRun(text),) for text in hex_lines(shown))
         omitted = size - len(shown)
     else:
         text = _truncate(value.text, options.most_bytes)
@@ -185,18 +187,20 @@ def _value_lines(record: Record, value: Reading, options: RecordLook) -> Iterato
         is_pretty_json = (
             omitted == 0 and options.mode is ValueMode.PRETTY and (value.is_json or is_json(text))
         )
-        yield from map(coloured, laid_out(text)) if is_pretty_json else _plain_text_lines(text, value)
+        yield from (
+            map(highlight_json, indent_json(text)) if is_pretty_json else _plain_text_lines(text, value)
+        )
     yield from _alternative_decodings(record.value, value)
     if omitted > 0:
         more = (
             f"… {omitted:,} more (press a to show all)"
-            if options.most_bytes < MOST_BYTES
+            if options.most_bytes < MAX_VALUE_BYTES
             else f"… {omitted:,} more (press ^e to export all)"
         )
-        yield (Run(more, Tone.WARN),)
+        yield (TextRun(more, Tone.WARN),)
 
 
-def _omitted_length(record: Record, value: Reading, text: str) -> int:
+def _omitted_length(record: Record, value: DecodedText, text: str) -> int:
     """Return how much of the value is not shown: in characters, or in bytes for the part that was not read."""
     size = len(record.value or b"")
     if value.is_by_schema or value.is_masked or len(value.text) > len(text):
@@ -206,14 +210,14 @@ def _omitted_length(record: Record, value: Reading, text: str) -> int:
     return record.cut
 
 
-def time_words(record: Record, times: Times) -> str:
+def describe_timestamp(record: Record, times: TimeFormatter) -> str:
     """Describe the record's timestamp, as in `2026-11-23 14:02:11.481 UTC, CreateTime (1763906531481)`."""
     if record.timestamp < 0:
         return "none"
     return f"{_format_timestamp(record, times)}, {record.timestamp_type} ({record.timestamp})"
 
 
-def _format_timestamp(record: Record, times: Times) -> str:
+def _format_timestamp(record: Record, times: TimeFormatter) -> str:
     """Format the record's timestamp with its date, milliseconds and time zone, or return `none` if it has none."""
     if record.timestamp < 0:
         return "none"
@@ -224,7 +228,7 @@ def _format_timestamp(record: Record, times: Times) -> str:
     return f"{record_time:%Y-%m-%d %H:%M:%S}.{record.timestamp % 1000:03d} {record_time:%Z}"
 
 
-def why_partition(record: Record, view: TailSnapshot | None) -> str:
+def explain_partition(record: Record, view: TailSnapshot | None) -> str:
     """Explain why the record is in its partition, based on the partitioner that was detected from samples."""
     if record.key is None:
         return f"{record.partition}: chosen by the producer (the record has no key)"
@@ -244,27 +248,29 @@ def why_partition(record: Record, view: TailSnapshot | None) -> str:
     )
 
 
-def _section_heading(label: str, decoded: Reading, data: bytes | None) -> Line:
+def _section_heading(label: str, decoded: DecodedText, data: bytes | None) -> Line:
     """Format the heading of the key or value section, with its format, its schema and any decoding warning."""
     form = "null" if data is None else "empty" if not data else str(decoded.form)
     runs = [
-        Run(f"{label:<{_LABEL_WIDTH}}", Tone.TITLE),
-        Run("masked" if decoded.is_masked else form, Tone.MUTED),
+        TextRun(f"{label:<{_LABEL_WIDTH}}", Tone.TITLE),
+        TextRun("masked" if decoded.is_masked else form, Tone.MUTED),
     ]
-    runs += [Run(f"  {safe(text)}", Tone.MUTED) for text in (decoded.schema, decoded.type_name) if text]
+    runs += [TextRun(f"  {safe(text)}", Tone.MUTED) for text in (decoded.schema, decoded.type_name) if text]
     if decoded.note:
-        runs.append(Run(f"  {safe(decoded.note)}", Tone.WARN))
+        runs.append(TextRun(f"  {safe(decoded.note)}", Tone.WARN))
     return tuple(runs)
 
 
-def _mode_selector(options: RecordLook, value: Reading) -> Line:
+def _mode_selector(options: RecordDisplayOptions, value: DecodedText) -> Line:
     """Format the display modes that are available for a value, with the active one in brackets."""
-    runs = [Run("   ")]
+    runs = [TextRun("   ")]
     for mode in ValueMode:
         if mode is ValueMode.HEX and not value.shows_bytes:
             continue
         is_active = mode is options.mode
-        runs.append(Run(f"[{mode}]" if is_active else f" {mode} ", Tone.ACCENT if is_active else Tone.MUTED))
+        runs.append(
+            TextRun(f"[{mode}]" if is_active else f" {mode} ", Tone.ACCENT if is_active else Tone.MUTED)
+        )
     return tuple(runs)
 
 
@@ -272,14 +278,14 @@ def _header_lines(headers: Sequence[tuple[str, bytes | None]]) -> Iterator[Line]
     """Yield the headers section, with one aligned line per header, or nothing if there are no headers."""
     if not headers:
         return
-    yield (Run(f"{'headers':<{_LABEL_WIDTH}}", Tone.TITLE), Run(f"{len(headers):,}", Tone.MUTED))
+    yield (TextRun(f"{'headers':<{_LABEL_WIDTH}}", Tone.TITLE), TextRun(f"{len(headers):,}", Tone.MUTED))
     names = [safe(name) for name, _ in headers[:_MAX_HEADERS]]
     name_width = min(24, max(map(text_width, names)))
     for name, (_, value) in zip(names, headers, strict=False):
-        shown = Run("null", Tone.MUTED) if value is None else Run(_header_text(name, value))
-        yield (Run(f"  {name}{' ' * max(0, name_width - text_width(name))}  ", Tone.ACCENT), shown)
+        shown = TextRun("null", Tone.MUTED) if value is None else TextRun(_header_text(name, value))
+        yield (TextRun(f"  {name}{' ' * max(0, name_width - text_width(name))}  ", Tone.ACCENT), shown)
     if len(headers) > _MAX_HEADERS:
-        yield (Run(f"  … {len(headers) - _MAX_HEADERS:,} more", Tone.WARN),)
+        yield (TextRun(f"  … {len(headers) - _MAX_HEADERS:,} more", Tone.WARN),)
     yield ()
 
 
@@ -292,7 +298,7 @@ def _header_text(name: str, value: bytes) -> str:
     return f"{text}… {omitted:,} more bytes" if omitted > 0 else text
 
 
-def _alternative_decodings(data: bytes | None, shown: Reading) -> Iterator[Line]:
+def _alternative_decodings(data: bytes | None, shown: DecodedText) -> Iterator[Line]:
     """Yield a line with other interpretations of short binary data, such as an integer, a UUID or hex."""
     if data is None or len(data) > _MAX_SCALAR_BYTES or not shown.shows_bytes or shown.is_json:
         return
@@ -304,20 +310,20 @@ def _alternative_decodings(data: bytes | None, shown: Reading) -> Iterator[Line]
         if form in _SCALAR_FORMS and form is not shown.form
     ]
     others.append(read_as(data, TextForm.HEX))
-    yield (Run("or " + "  ".join(f"{other.form} {other.text}" for other in others), Tone.MUTED),)
+    yield (TextRun("or " + "  ".join(f"{other.form} {other.text}" for other in others), Tone.MUTED),)
 
 
-def _plain_text_lines(text: str, decoded: Reading) -> Iterator[Line]:
+def _plain_text_lines(text: str, decoded: DecodedText) -> Iterator[Line]:
     """Yield each line of `text`, sanitised for the terminal, or nothing if the data is null or empty."""
     if decoded.form is TextForm.NULL or not text:
         return
     for part in text.split("\n"):
-        yield (Run(safe(part)),)
+        yield (TextRun(safe(part)),)
 
 
 def _labelled_line(label: str, text: str) -> Line:
     """Format `text` as a line with a muted label in front."""
-    return (Run(f"{label:<{_LABEL_WIDTH}}", Tone.MUTED), Run(safe(text)))
+    return (TextRun(f"{label:<{_LABEL_WIDTH}}", Tone.MUTED), TextRun(safe(text)))
 
 
 def _truncate(text: str, max_length: int) -> str:
@@ -333,40 +339,40 @@ def _hard_wrap(line: Line, width: int) -> Sequence[Line]:
     rest, tone = line[0].text, line[0].tone
     pieces: list[Line] = []
     if rest.isascii():
-        return [(Run(rest[start : start + width], tone),) for start in range(0, len(rest), width)]
+        return [(TextRun(rest[start : start + width], tone),) for start in range(0, len(rest), width)]
     while rest:
         piece = head(rest[: width + 1], width) or rest[0]
-        pieces.append((Run(piece, tone),))
+        pieces.append((TextRun(piece, tone),))
         rest = rest[len(piece) :]
     return pieces
 
 
 def _hard_wrap_runs(line: Line, width: int) -> Sequence[Line]:
     """Split a line of several runs at exactly `width` cells, keeping the tone of each run."""
-    pieces: list[list[Run]] = [[]]
+    pieces: list[list[TextRun]] = [[]]
     remaining = width
     for run in line:
         rest = run.text
         while text_width(rest) > remaining:
             piece = head(rest, remaining) or rest[: int(remaining == width)]
-            pieces[-1].append(Run(piece, run.tone))
+            pieces[-1].append(TextRun(piece, run.tone))
             pieces.append([])
             rest, remaining = rest[len(piece) :], width
-        pieces[-1].append(Run(rest, run.tone))
+        pieces[-1].append(TextRun(rest, run.tone))
         remaining -= text_width(rest)
     return [tuple(piece) for piece in pieces]
 
 
-def copied_value(record: Record, look: RecordLook) -> str:
+def value_to_copy(record: Record, look: RecordDisplayOptions) -> str:
     """Return the record's whole value as text in the current display mode."""
     value = look.decode_value(record)
     if look.mode is ValueMode.HEX and value.shows_bytes:
         return (record.value or b"").hex(" ")
     if look.mode is ValueMode.PRETTY and (value.is_json or is_json(value.text)):
-        return "\n".join(laid_out(value.text))
+        return "\n".join(indent_json(value.text))
     return value.text
 
 
-def for_clipboard(text: str) -> str:
+def sanitise_for_clipboard(text: str) -> str:
     """Replace the control characters in `text`, except for line breaks and tabs."""
     return "\n".join("\t".join(map(safe, line.split("\t"))) for line in text.split("\n"))

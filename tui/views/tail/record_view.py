@@ -15,38 +15,38 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_view import TailSnapshot
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.screens import NUMBERED
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.text.header import segments
+from ktui.tui.text.header import header_segments
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.keys import KeyEntry
-from ktui.tui.views.messages import Go, TaskFailed
+from ktui.tui.views.messages import Navigate, TaskFailed
 from ktui.tui.views.tabs import ScreenTabs
-from ktui.tui.views.tail.by_schema import schema_place
-from ktui.tui.views.tail.export import export
+from ktui.tui.views.tail.by_schema import schema_location
+from ktui.tui.views.tail.export import export_records
 from ktui.tui.views.tail.record_text import (
-    FIRST_BYTES,
-    MOST_BYTES,
-    RecordLook,
+    INITIAL_VALUE_BYTES,
+    MAX_VALUE_BYTES,
+    RecordDisplayOptions,
     ValueMode,
-    copied_value,
-    for_clipboard,
+    explain_partition,
     record_lines,
     record_title,
-    why_partition,
+    sanitise_for_clipboard,
+    value_to_copy,
 )
 from ktui.tui.views.tail.run import TailRun
 from ktui.widgets.bars.key_bar import KeyBar
 from ktui.widgets.bars.status_line import StatusLine
-from ktui.widgets.forms.dialog import ClosesOnce
+from ktui.widgets.forms.dialog import SafeModalScreen
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 MARGINS: Final = 3
 """The width taken by the scrollbar and one space on each side of the text."""
-MOST_COPIED: Final = 64 << 10
+MAX_COPY_LENGTH: Final = 64 << 10
 KEYS: Final = (
     ("tab", "pretty/text/hex"), ("← →", "prev/next"), ("a", "show all"), ("y", "copy"), ("^e", "export"),
     ("esc", "back"),
@@ -67,7 +67,7 @@ class RecordCommand(NamedTuple):
     record: Record
 
 
-class RecordScreen(ClosesOnce[RecordCommand | None]):
+class RecordScreen(SafeModalScreen[RecordCommand | None]):
     """A screen that shows one record in full. It is dismissed with a `RecordCommand` to run, or with None."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -92,7 +92,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         self._run = run
         self._snapshot = view
         self.record = record
-        self._display_options = RecordLook(decoder, state.times)
+        self._display_options = RecordDisplayOptions(decoder, state.times)
         self._remark = ""
         self._header = StatusLine(id="header")
         self._tabs = ScreenTabs()
@@ -105,7 +105,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         yield self._tabs
         yield self._title
         yield self._panel
-        has_schema = schema_place(self.record, self._decoder) is not None
+        has_schema = schema_location(self.record, self._decoder) is not None
         more = [("v", "schema")] if has_schema else []
         if self._state.settings.may_change:
             more.append((self._state.key("produce"), "resend"))
@@ -125,8 +125,10 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         """Refresh the status header and the screen tabs, so that cluster problems stay visible while a record
         is open.
         """
-        self._header.show(segments(self._state.snapshot, self._state.surroundings()))
-        self._tabs.update_tabs(self._state, {screen.name for screen in NUMBERED}, (Place(ScreenName.TAIL),))
+        self._header.show(header_segments(self._state.snapshot, self._state.surroundings()))
+        self._tabs.update_tabs(
+            self._state, {screen.name for screen in NUMBERED}, (Location(ScreenName.TAIL),)
+        )
 
     @on(ScreenTabs.Chosen)
     def _close_for_tab(self) -> None:
@@ -146,11 +148,11 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
 
     def _draw_record(self) -> None:
         """Draw the title and the record at the current width."""
-        remark: Line = (Run(safe(self._remark), Tone.WARN),) if self._remark else ()
+        remark: Line = (TextRun(safe(self._remark), Tone.WARN),) if self._remark else ()
         self._title.show([StatusSegment(record_title(self.record)), StatusSegment(remark, grow_right=True)])
         self._display_options = replace(self._display_options, width=max(20, self.size.width - MARGINS))
         self._panel.show(
-            record_lines(self.record, self._display_options, why_partition(self.record, self._snapshot))
+            record_lines(self.record, self._display_options, explain_partition(self.record, self._snapshot))
         )
 
     def action_mode(self) -> None:
@@ -164,14 +166,16 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
 
     def action_all(self) -> None:
         """Show the value up to the maximum size. It is formatted in a thread, because it may be long."""
-        self._display_options = replace(self._display_options, most_bytes=MOST_BYTES)
+        self._display_options = replace(self._display_options, most_bytes=MAX_VALUE_BYTES)
         self.run_worker(self._draw_full_value(), group="record", exclusive=True, exit_on_error=False)
 
     async def _draw_full_value(self) -> None:
         """Format the record in a thread and show it, unless the record or the display options changed meanwhile."""
         record, options = self.record, self._display_options
         await self._decoder.prepare([record])  # Schemas cannot be fetched from the thread.
-        lines = await asyncio.to_thread(record_lines, record, options, why_partition(record, self._snapshot))
+        lines = await asyncio.to_thread(
+            record_lines, record, options, explain_partition(record, self._snapshot)
+        )
         if (record, options) == (self.record, self._display_options):
             self._panel.show(lines)
 
@@ -201,7 +205,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
             self._remark = ""
             self.record = matching[0]
             if step:
-                self._display_options = replace(self._display_options, most_bytes=FIRST_BYTES)
+                self._display_options = replace(self._display_options, most_bytes=INITIAL_VALUE_BYTES)
                 self._panel.scroll_to(y=0, animate=False)
         self._draw_record()
 
@@ -218,22 +222,22 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
 
     def action_copy(self) -> None:
         """Copy the value to the clipboard, unless it is too large."""
-        text = copied_value(self.record, self._display_options)
-        if len(text) > MOST_COPIED:
+        text = value_to_copy(self.record, self._display_options)
+        if len(text) > MAX_COPY_LENGTH:
             self._remark = "Too large to copy. Press ctrl+e to export it."
         else:
-            self.app.copy_to_clipboard(for_clipboard(text))
+            self.app.copy_to_clipboard(sanitise_for_clipboard(text))
             self._remark = "Value copied."
         self._draw_record()
 
     def action_schema(self) -> None:
         """Open the record's schema on the Schemas screen."""
-        location = schema_place(self.record, self._decoder)
+        location = schema_location(self.record, self._decoder)
         if location is None:
             self._remark = "This record has no schema ID."
             self._draw_record()
         else:
-            self.app.post_message(Go(location))
+            self.app.post_message(Navigate(location))
             self.dismiss()
 
     def action_leave_for(self, name: str) -> None:
@@ -250,5 +254,5 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
             found = await self._run.fetch_around(record)
             record = found[0] if found else record
         name = f"{record.topic}-{record.partition}-{record.offset}"
-        self._remark = await export([record], name, self._decoder, self._state.now())
+        self._remark = await export_records([record], name, self._decoder, self._state.now())
         self._draw_record()

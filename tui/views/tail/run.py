@@ -10,19 +10,19 @@ from typing import TYPE_CHECKING, Final
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.running_tail import RunningTail
-from ktui.adapters.records.search.topics import is_several
+from ktui.adapters.records.search.topics import is_multi_topic
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import Back, Start, StartOffsets
+from ktui.adapters.records.tail_start import LastRecords, Start, StartOffsets
 from ktui.adapters.records.tail_view import TailSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui.console.feed import FeedPort
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
-AROUND_S = 15.0
+FETCH_TIMEOUT_S = 15.0
 """The timeout for fetching a record or its neighbours."""
-OUT_OF_SIGHT_S: Final = 60.0
+HIDDEN_TIMEOUT_S: Final = 60.0
 """The time after which a tail that is not visible is stopped, because it puts load on the brokers."""
 EMPTY_WINDOW: Final = TailSnapshot(TailSpec("")).window
 
@@ -48,12 +48,12 @@ class TailRun:
         started = feed.submit(self._start)
         started.add_done_callback(self._handle_start_result)
 
-    async def _start(self, cluster: Cluster) -> RunningTail:
+    async def _start(self, cluster: LiveCluster) -> RunningTail:
         """Start the tail or the multi-topic search.
 
         The reading code is imported here, on the feed's thread, so that the screen does not wait for it.
         """
-        if is_several(self.spec.topic):
+        if is_multi_topic(self.spec.topic):
             from ktui.adapters.records.search.start import start_search
 
             return await start_search(cluster, self.spec, self._publish)
@@ -117,30 +117,34 @@ class TailRun:
         future = running.around(
             record.partition, record.offset, before=before, after=after, topic=record.topic
         )
-        return await asyncio.wait_for(asyncio.wrap_future(future), AROUND_S)
+        return await asyncio.wait_for(asyncio.wrap_future(future), FETCH_TIMEOUT_S)
 
 
-def resumed(view: TailSnapshot) -> Start:
+def resume_position(view: TailSnapshot) -> Start:
     """Return the start position at which a stopped tail continues."""
     positions = {progress.partition: progress.position for progress in view.places}
     known = {partition: offset for partition, offset in positions.items() if offset is not None}
     return StartOffsets(known) if known else view.spec.start
 
 
-def shows_newest(spec: TailSpec) -> bool:
+def can_restart_cheaply(spec: TailSpec) -> bool:
     """Return whether the spec reads the last records of one topic, so that a restart is cheap and loses no position."""
-    return isinstance(spec.start, Back) and not is_several(spec.topic)
+    return isinstance(spec.start, LastRecords) and not is_multi_topic(spec.topic)
 
 
-def identity(record: Record) -> tuple[str, int, int]:
+def record_identity(record: Record) -> tuple[str, int, int]:
     """Return the topic, partition and offset that identify a record."""
     return record.topic, record.partition, record.offset
 
 
-def number_of(view: TailSnapshot, record: Record) -> int | None:
+def find_line_number(view: TailSnapshot, record: Record) -> int | None:
     """Return the line number of a record in the snapshot's window, or None if it is not there."""
-    wanted = identity(record)
+    wanted = record_identity(record)
     return next(
-        (view.window.first + index for index, other in enumerate(view.window) if identity(other) == wanted),
+        (
+            view.window.first + index
+            for index, other in enumerate(view.window)
+            if record_identity(other) == wanted
+        ),
         None,
     )

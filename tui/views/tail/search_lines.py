@@ -9,10 +9,16 @@ from typing import Final
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_view import TailSnapshot, TailState
 from ktui.aliases import method_aliases
-from ktui.tui.lists.search_words import SINCE_WIDTH, estimate, partitions_searched, time_since, where_found
+from ktui.tui.lists.search_words import (
+    SINCE_WIDTH,
+    describe_search_estimate,
+    describe_search_scope,
+    describe_topic_matches,
+    format_time_delta,
+)
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.tail.lines import TIME_WIDTH, TailLook
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.tui.views.tail.lines import TIME_WIDTH, TailLineFormatter
+from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cut_start, fit
 
 _TOPIC: Final = "TOPIC"
@@ -22,7 +28,7 @@ _OFFSET_MIN_WIDTH: Final = 110
 
 @method_aliases(make_room_for="widen_topic_column")
 @dataclass
-class SearchLook(TailLook):
+class SearchLineFormatter(TailLineFormatter):
     """A line formatter for multi-topic searches, which adds the topic and the time since the previous record.
 
     Values are not split into columns, because different topics have different fields.
@@ -46,7 +52,7 @@ class SearchLook(TailLook):
     def heading(self) -> Line:
         titles = f"{'TIME':<{TIME_WIDTH}}  {'DELTA':>{SINCE_WIDTH}}  {_TOPIC:<{self.topic_width}}  "
         return (
-            Run(
+            TextRun(
                 f"{titles}{self._partition_and_offset('P', 'OFFSET')}{'KEY':<{self.key_width}}  VALUE",
                 Tone.MUTED,
             ),
@@ -54,15 +60,15 @@ class SearchLook(TailLook):
 
     def line(self, record: Record, before: Record | None = None) -> Line:
         """Format a record as one line, including its topic and the time since the record `before` it."""
-        since = "" if before is None else time_since(before.timestamp, record.timestamp)
+        since = "" if before is None else format_time_delta(before.timestamp, record.timestamp)
         if since.startswith("-"):  # While following, records are listed in arrival order.
             since = "earlier"
         return (
-            Run(f"{self.format_time(record):<{TIME_WIDTH}}  {since:>{SINCE_WIDTH}}  ", Tone.MUTED),
-            Run(f"{fit(cut_start(safe(record.topic), self.topic_width), self.topic_width)}  "),
-            Run(self._partition_and_offset(str(record.partition), f"{record.offset:,}"), Tone.MUTED),
+            TextRun(f"{self.format_time(record):<{TIME_WIDTH}}  {since:>{SINCE_WIDTH}}  ", Tone.MUTED),
+            TextRun(f"{fit(cut_start(safe(record.topic), self.topic_width), self.topic_width)}  "),
+            TextRun(self._partition_and_offset(str(record.partition), f"{record.offset:,}"), Tone.MUTED),
             self._key_cell(record),
-            Run("  "),
+            TextRun("  "),
             *self._value_cell(record),
         )
 
@@ -73,12 +79,12 @@ class SearchLook(TailLook):
         return f"{partition:<{self.partition_width}}  {offset:>{self.offset_width}}  "
 
 
-def extent(view: TailSnapshot | None) -> Line:
+def search_scope_title(view: TailSnapshot | None) -> Line:
     """Format the scope of a multi-topic search for the title, as in `12 of 144 partitions in 12 topics`."""
-    return (Run(partitions_searched(view), Tone.MUTED),) if view is not None and view.topics else ()
+    return (TextRun(describe_search_scope(view), Tone.MUTED),) if view is not None and view.topics else ()
 
 
-def outlook(view: TailSnapshot | None, stop_key: str) -> tuple[Line, ...]:
+def search_status_lines(view: TailSnapshot | None, stop_key: str) -> tuple[Line, ...]:
     """Return lines with the estimate for a long search, or with the topics that matched once it has finished.
 
     The first partition error, if any, is appended.
@@ -86,22 +92,26 @@ def outlook(view: TailSnapshot | None, stop_key: str) -> tuple[Line, ...]:
     if view is None:
         return ()
     errors = [
-        (Run(safe(f"{topic.spec.topic}-{progress.partition}: {progress.trouble}"), Tone.WARN),)
+        (TextRun(safe(f"{topic.spec.topic}-{progress.partition}: {progress.trouble}"), Tone.WARN),)
         for topic in view.topics
         for progress in topic.places
         if progress.is_read and progress.trouble and view.stopped is None
     ][:1]
-    if not view.spec.filter.matches_all and (estimate_text := estimate(view)) is not None:
+    if not view.spec.filter.matches_all and (estimate_text := describe_search_estimate(view)) is not None:
         return (
-            (Run(f"{estimate_text[0].upper()}{estimate_text[1:]}. Press {stop_key} to stop.", Tone.ACCENT),),
+            (
+                TextRun(
+                    f"{estimate_text[0].upper()}{estimate_text[1:]}. Press {stop_key} to stop.", Tone.ACCENT
+                ),
+            ),
             *errors,
         )
     is_finished = all(
         topic.is_read_through or topic.stopped is not None or topic.state is TailState.WAITING
         for topic in view.topics
     )
-    matches_text = where_found(view) if is_finished else None
+    matches_text = describe_topic_matches(view) if is_finished else None
     if matches_text is None:
         return tuple(errors)
     is_everywhere = all(topic.counts.matched for topic in view.topics)
-    return ((Run(safe(matches_text), Tone.GOOD if is_everywhere else Tone.WARN),), *errors)
+    return ((TextRun(safe(matches_text), Tone.GOOD if is_everywhere else Tone.WARN),), *errors)

@@ -12,45 +12,56 @@ from textual.timer import Timer
 from textual.widget import Widget
 
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.records.filters.filter import EVERYTHING, Filter
+from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.search.topics import is_several
+from ktui.adapters.records.search.topics import is_multi_topic
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Start, parse_start
 from ktui.adapters.records.tail_view import TailSnapshot, TailState
-from ktui.tui.actions.command_kinds import NotUnderstood
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.command_kinds import CommandError
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.records import RecordHere
+from ktui.tui.kinds.records import SelectedRecord
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.keys import WHILE_FILTERING_RECORDS
+from ktui.tui.views.keys import RECORD_FILTER_KEY_HINTS
 from ktui.tui.views.messages import Say
-from ktui.tui.views.pacing import Pacing
+from ktui.tui.views.pacing import DrawThrottle
 from ktui.tui.views.tail import lines as tail_lines
 from ktui.tui.views.tail import search_lines
-from ktui.tui.views.tail.by_schema import schema_place
-from ktui.tui.views.tail.elsewhere import ask_where_else
-from ktui.tui.views.tail.export import export
+from ktui.tui.views.tail.by_schema import schema_location
+from ktui.tui.views.tail.elsewhere import open_trace_form
+from ktui.tui.views.tail.export import export_records
 from ktui.tui.views.tail.list_and_record import ListAndRecord
-from ktui.tui.views.tail.reading import budget_of, decoder_of, filtered_anew, first_start, paced_budget
+from ktui.tui.views.tail.reading import (
+    create_decoder,
+    default_start,
+    parse_rate_limit,
+    scale_rate_limit,
+    with_filter,
+)
 from ktui.tui.views.tail.record_list import RecordList
-from ktui.tui.views.tail.record_text import MOST_COPIED, RecordLook, copied_value, for_clipboard
+from ktui.tui.views.tail.record_text import (
+    MAX_COPY_BYTES,
+    RecordDisplayOptions,
+    sanitise_for_clipboard,
+    value_to_copy,
+)
 from ktui.tui.views.tail.record_view import RecordCommand, RecordScreen
-from ktui.tui.views.tail.run import OUT_OF_SIGHT_S, TailRun, resumed, shows_newest
+from ktui.tui.views.tail.run import HIDDEN_TIMEOUT_S, TailRun, can_restart_cheaply, resume_position
 from ktui.tui.views.view import View
 from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.tail_lines import TailLines
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 class TailView(View):
     """The Records screen, which tails or searches one or more topics."""
 
     ABOUT = tail_lines.ABOUT
-    FILTER_HINTS = WHILE_FILTERING_RECORDS
+    FILTER_HINTS = RECORD_FILTER_KEY_HINTS
     KEYS: ClassVar[Mapping[str, str]] = {
         "filter": "search", "from": "start at", "follow": "follow", "open": "open", "produce": "produce",
         "tail": "topics", "command": "cmd", "find-elsewhere": "trace", "schema-here": "schema",
@@ -66,18 +77,18 @@ class TailView(View):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self.decoder = decoder_of(state.settings, self._schema_loaded)
+        self.decoder = create_decoder(state.settings, self._schema_loaded)
         self._panes = ListAndRecord()
         self.lines = self._panes.lines
         self._list = RecordList(self._panes, self.decoder, state)
         self._counts = StatusLine(classes="counts")
         self._footnotes = LinesPanel(wrap=True, classes="footnote")
-        self._pacing = Pacing(self, self._draw, state.monotonic)
+        self._pacing = DrawThrottle(self, self._draw, state.monotonic)
         self._topic = ""
         self._run: TailRun | None = None
         self._tail: TailSnapshot | None = None
         self._filter_text = ""
-        self._start_location = Place("")
+        self._start_location = Location("")
         """The location that the tail was started from.
 
         `_is_changed_since` is set if the filter was changed or the tail was stopped after that.
@@ -99,7 +110,7 @@ class TailView(View):
 
     # Starting and stopping the tail
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Show the screen, and start a new tail if `place` differs from the last location.
 
         A tail that was stopped in the background is restarted if it was only following the newest records.
@@ -109,7 +120,7 @@ class TailView(View):
             self._stop_timer = None
         if place.subject is not None and place != self._start_location:
             self._open_location(place)
-        elif self.away and self._run and self.lines.is_following and shows_newest(self._run.spec):
+        elif self.away and self._run and self.lines.is_following and can_restart_cheaply(self._run.spec):
             self._start_tail(self._run.spec)
         self._panes.fit(self.app.size)
         super().show_location(place)
@@ -119,7 +130,7 @@ class TailView(View):
         """Hide the view, and schedule the tail to stop if the view stays hidden."""
         super().hide()
         if self._run is not None and self._stop_timer is None:
-            self._stop_timer = self.set_timer(OUT_OF_SIGHT_S, self._stop_if_hidden)
+            self._stop_timer = self.set_timer(HIDDEN_TIMEOUT_S, self._stop_if_hidden)
 
     def on_unmount(self) -> None:
         if self._run is not None:
@@ -130,21 +141,21 @@ class TailView(View):
         self._stop_timer = None
         if self._run is not None and not self.is_shown:
             self._run.stop()
-            action = "search again" if is_several(self._topic) else "resume"
+            action = "search again" if is_multi_topic(self._topic) else "resume"
             self.away = (
                 f"Stopped after one minute in the background. Press {self.state.key('follow')} to {action}."
             )
 
-    def _open_location(self, location: Place) -> None:
+    def _open_location(self, location: Location) -> None:
         """Clear the list and start a tail with the topics, filter and start position in `location`."""
         topic, text = str(location.subject), location.aspect or ""
         record_filter = self._parse_filter(text)
         self._topic, self._filter_text = topic, text if record_filter is not None else ""
         self._start_location, self._is_changed_since = location, False
-        self._list.reset(is_search=is_several(topic))
-        record_filter = record_filter or EVERYTHING
+        self._list.reset(is_search=is_multi_topic(topic))
+        record_filter = record_filter or MATCH_ALL
         self.lines.stands_on_first = bool(location.start)
-        start = self._parse_start(location.start) if location.start else first_start(record_filter, topic)
+        start = self._parse_start(location.start) if location.start else default_start(record_filter, topic)
         self._start_tail(TailSpec(topic, start, record_filter))
 
     def _parse_start(self, text: str) -> Start:
@@ -211,8 +222,8 @@ class TailView(View):
             if snapshot is not None
             else ()
         )
-        lines = tail_lines.end_lines(snapshot, self.away or (run.failure if run is not None else None))
-        lines = (*search_lines.outlook(snapshot, self.state.key("stop-reading")), *lines)
+        lines = tail_lines.footnote_lines(snapshot, self.away or (run.failure if run is not None else None))
+        lines = (*search_lines.search_status_lines(snapshot, self.state.key("stop-reading")), *lines)
         if self._footnotes.display != bool(lines):
             self._footnotes.display = bool(lines)
         if lines != self._footnotes.lines:
@@ -252,12 +263,12 @@ class TailView(View):
     def title(self) -> Line:
         masked = any(self.decoder.is_masked(self.current_topic() or "", part) for part in RecordPart)
         title = tail_lines.title(self._topic, self._tail, self._filter_text, is_masked=masked)
-        return (*title, *search_lines.extent(self._tail))
+        return (*title, *search_lines.search_scope_title(self._tail))
 
     def remarks(self) -> Sequence[Line]:
         """Return the note next to the title: the filter error if there is one, otherwise the tail's state."""
         if self._filter_error:
-            return ((Run(safe(self._filter_error), Tone.BAD),),)
+            return ((TextRun(safe(self._filter_error), Tone.BAD),),)
         remark = tail_lines.state_remark(
             self._tail,
             is_following=self.lines.is_following,
@@ -291,10 +302,10 @@ class TailView(View):
                 self._run.stop()
                 self._is_changed_since = True
             case "find-elsewhere" if (
-                selected := self.current_selection().resource_as(RecordHere)
+                selected := self.current_selection().resource_as(SelectedRecord)
             ) is not None:
                 self._list.stop_following(self._tail)
-                ask_where_else(self, self.state, self.decoder, selected.record)
+                open_trace_form(self, self.state, self.decoder, selected.record)
             case "begin" if self._is_changed_since:
                 self._open_location(self._start_location)
             case "all-partitions" if self._run is not None and self._tail is not None:
@@ -306,39 +317,39 @@ class TailView(View):
     def run_with_argument(self, name: str, argument: str) -> str:
         """Change the start position (`:from`) or the rate limit (`:rate-limit`), and return a confirmation.
 
-        Raises `NotUnderstood` if no topic is open or the argument is invalid.
+        Raises `CommandError` if no topic is open or the argument is invalid.
         """
         if self._run is None:
-            raise NotUnderstood("No topic is open.")
+            raise CommandError("No topic is open.")
         if name == "from":
             try:
                 start = self._parse_start(argument)
             except ValueError as error:
-                raise NotUnderstood(str(error)) from None
+                raise CommandError(str(error)) from None
             self.lines.follow()
             self.away = None
             self._run.update_spec(self._run.spec.beginning_at(start))
             return f"Reading from {start}."
-        return self._set_rate_limit(budget_of(argument))
+        return self._set_rate_limit(parse_rate_limit(argument))
 
     def change_pace(self, factor: float) -> str:
         """Divide the rate limit by `factor`, and return a message with the new limit."""
         current = self._tail.spec.bytes_per_s if self._tail is not None else None
         if current is None:
             return "No rate limit is set. Type :rate-limit 10 to limit reads to 10 MB/s."
-        return self._set_rate_limit(paced_budget(current, factor))
+        return self._set_rate_limit(scale_rate_limit(current, factor))
 
     def _set_rate_limit(self, limit: int | None) -> str:
         """Set the rate limit in bytes per second, or remove it if None, and return a confirmation."""
         if self._run is not None:
             self._run.update_spec(replace(self._run.spec, bytes_per_s=limit))
-        return tail_lines.budget_sentence(limit)
+        return tail_lines.rate_limit_message(limit)
 
     def _toggle_following(self) -> None:
         """Toggle following new records, or resume a tail that was stopped in the background."""
         snapshot, run = self._tail, self._run
         if self.away is not None and snapshot is not None and run is not None:
-            self._start_tail(replace(run.spec, start=resumed(snapshot)))
+            self._start_tail(replace(run.spec, start=resume_position(snapshot)))
             self.lines.follow()
         elif self.lines.is_following:
             self._list.stop_following(snapshot)
@@ -352,7 +363,7 @@ class TailView(View):
 
     def current_topic(self) -> str | None:
         """Return the tailed topic, or the selected record's topic in a search of several topics."""
-        if not is_several(self._topic):
+        if not is_multi_topic(self._topic):
             return self._topic
         record = self._command_record or self._selected_record()
         return None if record is None else record.topic
@@ -361,13 +372,13 @@ class TailView(View):
         """Return the selected record and its topic, or only the topic if no record is selected."""
         record = self._command_record or self._selected_record()
         if record is not None:
-            return Selection((record.topic,), thing=RecordHere(record))
+            return Selection((record.topic,), thing=SelectedRecord(record))
         is_read = self._tail is not None and self._tail.state in (TailState.WAITING, TailState.ENDED)
-        return replace(super().current_selection(), listed="" if is_read else RecordHere.kind)
+        return replace(super().current_selection(), listed="" if is_read else SelectedRecord.kind)
 
-    def location_for_command(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Location | None:
         """Return the location of the selected record's schema for `schema-here`, or None for any other command."""
-        return schema_place(self._selected_record(), self.decoder) if command == "schema-here" else None
+        return schema_location(self._selected_record(), self.decoder) if command == "schema-here" else None
 
     # The filter is validated while it is typed, and applied when it is submitted.
 
@@ -385,7 +396,7 @@ class TailView(View):
         record_filter = self._parse_filter(text)
         if record_filter is not None and text != self._filter_text and self._run is not None:
             self._filter_text, self._is_changed_since = text, True
-            self._run.update_spec(filtered_anew(self._run.spec, record_filter))
+            self._run.update_spec(with_filter(self._run.spec, record_filter))
         super().update_view()
 
     # Records
@@ -423,12 +434,16 @@ class TailView(View):
     def clipboard_text(self) -> str | None:
         """Return the selected record's value for the clipboard, or None if there is none or it is too large."""
         record = self._selected_record()
-        if record is not None and record.size <= MOST_COPIED:
-            return for_clipboard(copied_value(record, RecordLook(self.decoder, self.state.times)))
+        if record is not None and record.size <= MAX_COPY_BYTES:
+            return sanitise_for_clipboard(
+                value_to_copy(record, RecordDisplayOptions(self.decoder, self.state.times))
+            )
         if record is not None:
             self.post_message(Say(tail_lines.TOO_LARGE))
         return None
 
     async def _export(self, snapshot: TailSnapshot) -> None:
         """Export the listed records to a file and report the result."""
-        self.post_message(Say(await export(snapshot.window, self._topic, self.decoder, self.state.now())))
+        self.post_message(
+            Say(await export_records(snapshot.window, self._topic, self.decoder, self.state.now()))
+        )

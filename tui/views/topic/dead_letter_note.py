@@ -7,22 +7,22 @@ from typing import TYPE_CHECKING, Final
 
 from textual.widget import Widget
 
-from ktui.adapters.connectors.model import Connector, ConnectorsView
-from ktui.adapters.dead_letters.names import is_worth_a_look
+from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
+from ktui.adapters.dead_letters.names import may_be_dead_letter_topic
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.kinds.dead_letters import SCREEN
-from ktui.tui.text.dead_letters import topic_words
+from ktui.tui.text.dead_letters import describe_dead_letter_topic
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.fresh_reader import FreshReader
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.tui.views.fresh_reader import PeriodicReader
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 60.0
 
 
-def connector_of(connectors: ConnectorsView, topic: str) -> Connector | None:
+def find_dead_letter_connector(connectors: ConnectorsSnapshot, topic: str) -> Connector | None:
     """Return a connector that writes its dead letters to the topic, or None if there is none."""
     return next(
         (connector for connector in connectors.connectors or () if connector.dead_letters == topic), None
@@ -38,18 +38,18 @@ class DeadLetterNote:
     def __init__(self, state: ConsoleState, owner: Widget, changed: Callable[[], None]) -> None:
         self._state = state
         self._topic = ""
-        self._source_reader: FreshReader[tuple[str, str | None]] = FreshReader(
+        self._source_reader: PeriodicReader[tuple[str, str | None]] = PeriodicReader(
             state, owner, changed, self._detect_source, period_s=PERIOD_S
         )
 
-    async def _detect_source(self, cluster: Cluster) -> tuple[str, str | None]:
+    async def _detect_source(self, cluster: LiveCluster) -> tuple[str, str | None]:
         """Return the current topic and the framework that wrote its newest dead letters, or None if there is none."""
         from ktui.adapters.dead_letters.causes import (
-            writer_of,
-        )  # Imported on the feed's thread, so that the screen does not wait.
+            detect_dead_letter_writer,  # Imported on the feed's thread, so that the screen does not wait.
+        )
 
         topic = self._topic
-        return topic, await writer_of(cluster.operator.admin, topic)
+        return topic, await detect_dead_letter_writer(cluster.operator.admin, topic)
 
     def lines(self, topic: str) -> tuple[Line, ...]:
         """Return the note for a dead-letter topic, or no lines for an ordinary topic."""
@@ -58,18 +58,18 @@ class DeadLetterNote:
             return ()
         is_live = self._state.player is None
         hint = f"   {self._state.key(SCREEN)} groups them by cause" if is_live else ""
-        return ((Run(f"Contains {description}", Tone.ACCENT), Run(hint, Tone.MUTED)),)
+        return ((TextRun(f"Contains {description}", Tone.ACCENT), TextRun(hint, Tone.MUTED)),)
 
     def _describe_contents(self, topic: str) -> str | None:
         """Describe the dead letters in the topic, or return None for an ordinary topic. Start a check if one is
         needed.
         """
-        if (connector := connector_of(self._state.connectors, topic)) is not None:
+        if (connector := find_dead_letter_connector(self._state.connectors, topic)) is not None:
             return f"dead letters from connector {safe(connector.key)}"
         if topic != self._topic:
             self._topic = topic
             self._source_reader.invalidate()
-        if is_worth_a_look(topic) and self._state.player is None:
+        if may_be_dead_letter_topic(topic) and self._state.player is None:
             self._source_reader.refresh_if_due()
         checked_topic, writer = self._source_reader.value or ("", None)
-        return topic_words(topic, writer if checked_topic == topic else None)
+        return describe_dead_letter_topic(topic, writer if checked_topic == topic else None)

@@ -8,31 +8,31 @@ from typing import TYPE_CHECKING, Final
 
 from textual.widget import Widget
 
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError
 from ktui.aliases import method_aliases
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.views.fresh_reader import FreshReader
+from ktui.tui.views.fresh_reader import PeriodicReader
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
     from ktui.adapters.polling.topic_details import TopicDetails
 
 PERIOD_S: Final = 5.0
-PATIENCE_S: Final = 4.0
+REQUEST_TIMEOUT_S: Final = 4.0
 
 
 @method_aliases(forget="reset")
 class DetailsReader:
     """A poller for the offsets and configs of the displayed topic.
 
-    Each topic gets its own `FreshReader`, so that a late response is never attributed to the next topic.
+    Each topic gets its own `PeriodicReader`, so that a late response is never attributed to the next topic.
     """
 
     def __init__(self, state: ConsoleState, owner: Widget, changed: Callable[[], None]) -> None:
-        self._create_reader = partial(FreshReader, state, owner, changed, period_s=PERIOD_S)
-        self._reader: FreshReader[TopicDetails] | None = None
+        self._create_reader = partial(PeriodicReader, state, owner, changed, period_s=PERIOD_S)
+        self._reader: PeriodicReader[TopicDetails] | None = None
         self._topic: Topic
 
     def reset(self) -> None:
@@ -48,7 +48,7 @@ class DetailsReader:
         return None if self._reader is None else self._reader.error
 
     @property
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the failures for the parts of the details that could not be read."""
         return () if self.details is None else self.details.faults
 
@@ -63,7 +63,7 @@ class DetailsReader:
         self._topic = topic
         self._reader.refresh_if_due()
 
-    async def _fetch_details(self, cluster: Cluster) -> TopicDetails:
+    async def _fetch_details(self, cluster: LiveCluster) -> TopicDetails:
         from ktui.adapters.polling.topic_details import fetch_topic_details
 
-        return await fetch_topic_details(cluster.pool, self._topic, timeout_s=PATIENCE_S)
+        return await fetch_topic_details(cluster.pool, self._topic, timeout_s=REQUEST_TIMEOUT_S)

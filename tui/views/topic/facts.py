@@ -8,37 +8,37 @@ from typing import Final
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.rates.view import EMPTY_VIEW
-from ktui.tui.cells.byte_rates import bytes_words
-from ktui.tui.cells.rates import RateLook, samples
-from ktui.tui.text.faults import mark_for
-from ktui.tui.text.formats import UNKNOWN, counted, duration_ms, number, rate, size_in_words, topic_id
+from ktui.adapters.rates.view import EMPTY_RATES
+from ktui.tui.cells.byte_rates import format_byte_rate
+from ktui.tui.cells.rates import RateRenderer, sparkline_samples
+from ktui.tui.text.faults import missing_value_text
+from ktui.tui.text.formats import UNKNOWN, counted, duration_ms, number, rate, size_with_unit, topic_id
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import CLASS_TONE, CLASS_WORD, health_run
+from ktui.tui.text.words import CLASS_TONE, PARTITION_CLASS_LABELS, topic_health_text
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
-from ktui.tui.views.topic.deletion_waits import deletion_words
-from ktui.widgets.charts.sparklines import coloured, spark
-from ktui.widgets.text.cells import Line, Run, Tone, line
+from ktui.tui.views.topic.deletion_waits import describe_deletion
+from ktui.widgets.charts.sparklines import colour_sparkline, render_sparkline
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
-NO_RATES: Final = RateLook()
+NO_RATES: Final = RateRenderer()
 
 
 def title(topic: Topic, snapshot: ClusterSnapshot) -> Line:
     """Format a topic's name and ID, and whether it is internal or being deleted."""
-    runs = [Run(safe(topic.name), Tone.TITLE)]
+    runs = [TextRun(safe(topic.name), Tone.TITLE)]
     if topic.is_internal:
-        runs.append(Run("  internal", Tone.MUTED))
+        runs.append(TextRun("  internal", Tone.MUTED))
     if topic.is_deleting:
-        runs.append(Run(f"  {deletion_words(topic, snapshot)}", Tone.WARN))
+        runs.append(TextRun(f"  {describe_deletion(topic, snapshot)}", Tone.WARN))
     if topic.id is not None:
-        runs.append(Run(f"  ID {topic_id(topic.id)}", Tone.MUTED))
+        runs.append(TextRun(f"  ID {topic_id(topic.id)}", Tone.MUTED))
     return tuple(runs)
 
 
-def facts(snapshot: ClusterSnapshot, topic: Topic, look: RateLook = NO_RATES) -> tuple[Line, ...]:
+def summary_lines(snapshot: ClusterSnapshot, topic: Topic, look: RateRenderer = NO_RATES) -> tuple[Line, ...]:
     """Return lines with a topic's size and main settings, its health, and its throughput if that is known."""
     size_bytes = snapshot.sizes.by_topic.get(topic.name)
-    size = mark_for(snapshot, LOG_DIRECTORIES) if size_bytes is None else size_in_words(size_bytes)
+    size = missing_value_text(snapshot, LOG_DIRECTORIES) if size_bytes is None else size_with_unit(size_bytes)
     properties = (
         counted(topic.partition_count, "partition"),
         f"RF {number(topic.replication_factor)}",
@@ -46,7 +46,7 @@ def facts(snapshot: ClusterSnapshot, topic: Topic, look: RateLook = NO_RATES) ->
         f"size {size}",
         *_retention_labels(topic),
     )
-    traffic = (_throughput_line(topic, look),) if look.rates is not EMPTY_VIEW else ()
+    traffic = (_throughput_line(topic, look),) if look.rates is not EMPTY_RATES else ()
     return line("   ".join(properties)), tuple(_health_summary(topic)), *traffic
 
 
@@ -58,33 +58,35 @@ def _retention_labels(topic: Topic) -> Iterator[str]:
     yield f"cleanup {safe(settings.cleanup_policy or UNKNOWN)}"
 
 
-def _throughput_line(topic: Topic, renderer: RateLook) -> Line:
+def _throughput_line(topic: Topic, renderer: RateRenderer) -> Line:
     """Format a topic's throughput, as in `3.9k msg/s ▅▅▅▆▆   1.2 MiB/s est.   152 bytes per record`."""
     rates, width = renderer.rates, renderer.spark_width
     per_s = rates.per_s(topic.name)
-    parts = [bytes_words(rates.bytes_per_s(topic.name))]
+    parts = [format_byte_rate(rates.bytes_per_s(topic.name))]
     record_bytes = rates.record_bytes(topic.name)
     if record_bytes is not None:
-        parts.append(f"{size_in_words(round(record_bytes))} per record")
-    sparkline = spark(samples(rates, topic.name, width), width)
+        parts.append(f"{size_with_unit(round(record_bytes))} per record")
+    sparkline = render_sparkline(sparkline_samples(rates, topic.name, width), width)
     tone = Tone.NORMAL if per_s else Tone.MUTED
     return line(
-        Run(f"{rate(per_s)} msg/s ", tone), *coloured(sparkline), Run("   " + "   ".join(filter(None, parts)))
+        TextRun(f"{rate(per_s)} msg/s ", tone),
+        *colour_sparkline(sparkline),
+        TextRun("   " + "   ".join(filter(None, parts))),
     )
 
 
-def _health_summary(topic: Topic) -> Iterator[Run]:
+def _health_summary(topic: Topic) -> Iterator[TextRun]:
     """Yield the number of partitions in each health class, or a replication summary if the topic is healthy."""
     health = topic.health
     if health.worst is PartitionClass.OK:
-        yield health_run(health)
-        yield Run(f"   {_describe_healthy_topic(topic)}", Tone.MUTED)
+        yield topic_health_text(health)
+        yield TextRun(f"   {_describe_healthy_topic(topic)}", Tone.MUTED)
         return
     gap = ""
     for health_class in PartitionClass:
         count = health.of_class(health_class)
         if count:
-            yield Run(f"{gap}{count:,} {CLASS_WORD[health_class]}", CLASS_TONE[health_class])
+            yield TextRun(f"{gap}{count:,} {PARTITION_CLASS_LABELS[health_class]}", CLASS_TONE[health_class])
             gap = "   "
 
 

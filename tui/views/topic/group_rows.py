@@ -5,16 +5,16 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.acls.model import exact
+from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.groups.model import GroupDetail
-from ktui.adapters.groups.view import GroupsView
-from ktui.tui.cells.group_cells import state_cell, state_of
-from ktui.tui.cells.lag_cells import READING, behind_cell, catch_up_cell, lag_cell, status_cell, trend_cell
+from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.tui.cells.group_cells import group_state, state_cell
+from ktui.tui.cells.lag_cells import READING, catch_up_cell, lag_cell, status_cell, time_lag_cell, trend_cell
 from ktui.tui.text.formats import UNKNOWN, number
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.groups.rows import STALE_SIGN
+from ktui.tui.views.groups.rows import STALE_SYMBOL
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("name", "GROUP", 28, grow=True, min_width=16, holds_names=True),
@@ -28,23 +28,23 @@ COLUMNS: Final = (
 )
 
 
-def row(name: str, topic: str, view: GroupsView) -> Row:
+def row(name: str, topic: str, view: GroupsSnapshot) -> Row:
     """Build the row for a group's state and lag on one topic, keyed by group name."""
     group, detail = view.by_name.get(name), view.details.get(name)
     topic_detail = None if detail is None else _restrict_to_topic(detail, topic)
     lag = None if topic_detail is None else topic_detail.lag
     is_stale = group is not None and view.is_stale(group)
     cells = (
-        Run(safe(exact(name))),
-        state_cell(None if group is None else state_of(group, detail)),
+        TextRun(safe(quote_if_padded(name))),
+        state_cell(None if group is None else group_state(group, detail)),
         _member_count_cell(detail, topic),
-        behind_cell(topic_detail),
+        time_lag_cell(topic_detail),
         lag_cell(topic_detail),
         trend_cell(None if topic_detail is None else topic_detail.trend, lag),
         catch_up_cell(topic_detail),
-        Run(UNKNOWN, Tone.MUTED) if is_stale else status_cell(topic_detail),
+        TextRun(UNKNOWN, Tone.MUTED) if is_stale else status_cell(topic_detail),
     )
-    return Row(name, cells, sign=STALE_SIGN if is_stale else "")
+    return Row(name, cells, sign=STALE_SYMBOL if is_stale else "")
 
 
 def _restrict_to_topic(detail: GroupDetail, topic: str) -> GroupDetail:
@@ -57,11 +57,11 @@ def _restrict_to_topic(detail: GroupDetail, topic: str) -> GroupDetail:
     )
 
 
-def _member_count_cell(detail: GroupDetail | None, topic: str) -> Run:
+def _member_count_cell(detail: GroupDetail | None, topic: str) -> TextRun:
     """Format the number of group members that are assigned partitions of the topic."""
     if detail is None or (detail.seen is None and detail.reason is None):
-        return Run(READING, Tone.MUTED)
+        return TextRun(READING, Tone.MUTED)
     if detail.seen is None or any(member.assigned is None for member in detail.seen.members):
-        return Run(UNKNOWN, Tone.MUTED)
+        return TextRun(UNKNOWN, Tone.MUTED)
     count = sum(topic in (member.assigned or {}) for member in detail.seen.members)
-    return Run(number(count), Tone.NORMAL if count else Tone.MUTED)
+    return TextRun(number(count), Tone.NORMAL if count else Tone.MUTED)

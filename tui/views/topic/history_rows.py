@@ -8,16 +8,16 @@ from math import inf
 from operator import attrgetter
 from typing import Final
 
-from ktui.adapters.timeline.changes import Changes
-from ktui.adapters.timeline.entries import Entry
-from ktui.adapters.timeline.kinds import AWAY, UNCLEAN, Kind
-from ktui.adapters.timeline.story import Story, TimelineView
+from ktui.adapters.timeline.changes import ChangeBlock
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, UNCLEAN, EventKind
+from ktui.adapters.timeline.story import EventGroup, TimelineSnapshot
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import Steps
-from ktui.tui.text.event_words import entry_tone, time_words, title, what_happened
-from ktui.tui.views.events.rows import EventLook
+from ktui.tui.text.event_words import describe_entry, entry_tone, event_group_title, format_entry_time
+from ktui.tui.views.events.rows import EventTimeFormat
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("time", "TIME", 13),
@@ -25,10 +25,10 @@ COLUMNS: Final = (
     ColumnSpec("what", "EVENT", 30, grow=True, min_width=20),
     ColumnSpec("why", "CAUSE", 22, grow=True, min_width=12),
 )
-MOST: Final = 10_000
+MAX_ENTRIES: Final = 10_000
 """The maximum number of entries shown. Older ones remain available on the Events screen."""
-SLICE: Final = 500
-FoundStory = tuple[Story, int]
+BATCH_SIZE: Final = 500
+HistoryMatch = tuple[EventGroup, int]
 """An event group and the index of one of its entries."""
 
 
@@ -38,14 +38,14 @@ class HistorySearch:
     def __init__(self, topic: str, name_filter: NameFilter) -> None:
         self._topic = topic
         self._matches = name_filter.matches
-        self._cache: dict[Story, tuple[tuple[float, int], ...]] = {}
+        self._cache: dict[EventGroup, tuple[tuple[float, int], ...]] = {}
 
-    def find(self, view: TimelineView) -> Steps[tuple[FoundStory, ...]]:
+    def find(self, view: TimelineSnapshot) -> Steps[tuple[HistoryMatch, ...]]:
         """Find the newest `MAX_ENTRIES` entries, newest first. Event groups overlap in time, so their entries
         interleave.
         """
         cached, self._cache = self._cache, {}
-        found: list[tuple[float, int, int, Story]] = []
+        found: list[tuple[float, int, int, EventGroup]] = []
         oldest = -inf
         for count, group in enumerate(sorted(view.stories, key=attrgetter("last_at"), reverse=True)):
             if group.last_at < oldest:
@@ -55,35 +55,39 @@ class HistorySearch:
                 entries = self._matching_entries(group)
             self._cache[group] = entries
             found.extend((at, group.id, number, group) for at, number in entries)
-            if len(found) >= 2 * MOST:
-                found = nlargest(MOST, found)
+            if len(found) >= 2 * MAX_ENTRIES:
+                found = nlargest(MAX_ENTRIES, found)
                 oldest = found[-1][0]
-            if count % SLICE == SLICE - 1:
+            if count % BATCH_SIZE == BATCH_SIZE - 1:
                 yield
-        return tuple((group, number) for _, _, number, group in nlargest(MOST, found))
+        return tuple((group, number) for _, _, number, group in nlargest(MAX_ENTRIES, found))
 
-    def _matching_entries(self, group: Story) -> tuple[tuple[float, int], ...]:
+    def _matching_entries(self, group: EventGroup) -> tuple[tuple[float, int], ...]:
         """Return the time and index of each entry in the group that is about the topic and matches the filter."""
         entries: list[tuple[float, int]] = []
         start = 0
         for part in group.parts:
             if part.has_topic(self._topic):
-                rows: Sequence[int] = part.rows_for_topic(self._topic) if isinstance(part, Changes) else (0,)
+                rows: Sequence[int] = (
+                    part.rows_for_topic(self._topic) if isinstance(part, ChangeBlock) else (0,)
+                )
                 entries.extend(
                     (part.at, start + row) for row in rows if self._matches_filter(group, start + row)
                 )
             start += part.size
         return tuple(entries)
 
-    def _matches_filter(self, group: Story, number: int) -> bool:
+    def _matches_filter(self, group: EventGroup, number: int) -> bool:
         """Return whether the description or cause of an entry matches the filter."""
-        return self._matches(f"{what_happened(group.entry(number))} {because(group, group.entry(number))}")
+        return self._matches(
+            f"{describe_entry(group.entry(number))} {describe_entry_cause(group, group.entry(number))}"
+        )
 
 
 class HistoryRows:
     """A table model that builds the rows of a topic's history on demand."""
 
-    def __init__(self, found: Sequence[FoundStory], look: EventLook) -> None:
+    def __init__(self, found: Sequence[HistoryMatch], look: EventTimeFormat) -> None:
         self.found = found
         self._context = look
         self._index: dict[Hashable, int] = {
@@ -99,10 +103,10 @@ class HistoryRows:
         entry = group.entry(number)
         partition = "" if entry.partition is None else str(entry.partition)
         cells = (
-            Run(time_words(entry, self._context.times, self._context.now), Tone.MUTED),
-            Run(partition),
-            Run(what_happened(entry), entry_tone(entry.kind)),
-            Run(because(group, entry), Tone.MUTED),
+            TextRun(format_entry_time(entry, self._context.times, self._context.now), Tone.MUTED),
+            TextRun(partition),
+            TextRun(describe_entry(entry), entry_tone(entry.kind)),
+            TextRun(describe_entry_cause(group, entry), Tone.MUTED),
         )
         return Row((group.id, number), cells)
 
@@ -110,20 +114,26 @@ class HistoryRows:
         return self._index.get(key)
 
 
-def because(story: Story, entry: Entry) -> str:
+def describe_entry_cause(story: EventGroup, entry: TimelineEntry) -> str:
     """Describe the cause of an entry, or return an empty string if it is unknown or the entry is itself a cause."""
     head = story.head
     if head is None or head == entry or entry.kind in UNCLEAN:
         return ""
     if head.kind in UNCLEAN:
-        return "unclean election" if Kind.UNCLEAN_ELECTION in story.counts else "possibly unclean election"
-    if head.kind in AWAY and _follows_return(entry, head.broker):
+        return (
+            "unclean election" if EventKind.UNCLEAN_ELECTION in story.counts else "possibly unclean election"
+        )
+    if head.kind in BROKER_DOWN_KINDS and _follows_return(entry, head.broker):
         return f"broker {head.broker} returned"
-    return title(story)
+    return event_group_title(story)
 
 
-def _follows_return(entry: Entry, broker: int | None) -> bool:
+def _follows_return(entry: TimelineEntry, broker: int | None) -> bool:
     """Return whether the entry gives the broker back its leadership or its place in the ISR."""
-    if entry.kind is Kind.ISR_EXPANDED and isinstance(entry.before, tuple) and isinstance(entry.after, tuple):
+    if (
+        entry.kind is EventKind.ISR_EXPANDED
+        and isinstance(entry.before, tuple)
+        and isinstance(entry.after, tuple)
+    ):
         return broker in entry.after and broker not in entry.before
-    return entry.kind is Kind.LEADER_MOVED and entry.after == broker
+    return entry.kind is EventKind.LEADER_MOVED and entry.after == broker

@@ -11,9 +11,9 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.tui.cells import rates
 from ktui.tui.text.formats import UNKNOWN, ids
 from ktui.tui.views.partitions import rows as partitions
-from ktui.tui.views.partitions.rows import PartitionLook, partition_row
+from ktui.tui.views.partitions.rows import PartitionRowContext, partition_row
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 if TYPE_CHECKING:
     from ktui.adapters.polling.topic_details import TopicDetails
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 def columns(spark_width: int) -> tuple[ColumnSpec, ...]:
     """Return the partition columns, followed by the end offset, start offset and eligible leader replicas."""
     return (
-        *partitions.of_one_topic(spark_width),
+        *partitions.single_topic_columns(spark_width),
         ColumnSpec("end", "END", 14, Align.RIGHT, min_width=9, rank=2),
         ColumnSpec("start", "START", 14, Align.RIGHT, min_width=9, rank=3),
         ColumnSpec("eligible", "ELIGIBLE", 12, rank=4),
@@ -35,7 +35,7 @@ COLUMNS: Final = columns(rates.OF_PARTITIONS.narrow)
 class TopicPartitionRows:
     """A table model with one row per partition of a topic, keyed by partition index."""
 
-    def __init__(self, topic: Topic, look: PartitionLook, details: TopicDetails | None) -> None:
+    def __init__(self, topic: Topic, look: PartitionRowContext, details: TopicDetails | None) -> None:
         self.topic = topic
         self._context = look
         self._details = details
@@ -48,11 +48,11 @@ class TopicPartitionRows:
         row = partition_row(self.topic, partition_at(self.topic.table, index), self._context)
         return replace(row, cells=(*row.cells, *self._detail_cells(index)))
 
-    def _detail_cells(self, index: int) -> tuple[Run, Run, Run]:
+    def _detail_cells(self, index: int) -> tuple[TextRun, TextRun, TextRun]:
         """Return the cells for a partition's end offset, start offset and eligible leader replicas."""
         details = self._details
         if details is None:
-            return (Run(UNKNOWN, Tone.MUTED),) * 3
+            return (TextRun(UNKNOWN, Tone.MUTED),) * 3
         return (
             _offset_cell(details.latest.get(index)),
             _offset_cell(details.earliest.get(index)),
@@ -63,14 +63,14 @@ class TopicPartitionRows:
         return key if isinstance(key, int) and 0 <= key < self.count else None
 
 
-def _offset_cell(offset: int | None) -> Run:
-    return Run(UNKNOWN if offset is None else f"{offset:,}", Tone.MUTED)
+def _offset_cell(offset: int | None) -> TextRun:
+    return TextRun(UNKNOWN if offset is None else f"{offset:,}", Tone.MUTED)
 
 
-def _eligible_leaders_cell(details: TopicDetails, index: int) -> Run:
+def _eligible_leaders_cell(details: TopicDetails, index: int) -> TextRun:
     """Format the replicas outside the ISR that can become leader without data loss.
 
     Show a dash if there are none, or if the cluster does not track them.
     """
     eligible = (details.eligible_leaders or {}).get(index, ())
-    return Run(ids(eligible) or "-", Tone.MUTED)
+    return TextRun(ids(eligible) or "-", Tone.MUTED)

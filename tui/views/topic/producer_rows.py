@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Final
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.text.formats import age, number
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 if TYPE_CHECKING:
     from ktui.adapters.polling.topic_producers import TopicProducer
@@ -28,7 +28,7 @@ _MAX_LISTED_PARTITIONS: Final = 3
 
 
 def rows(
-    producers: Iterable[TopicProducer], times: Times, now: float, matches: Callable[[str], bool]
+    producers: Iterable[TopicProducer], times: TimeFormatter, now: float, matches: Callable[[str], bool]
 ) -> list[Row]:
     """Build a row for each producer whose ID or transactional ID matches the filter, keyed by producer ID."""
     return [
@@ -43,17 +43,19 @@ def _transactional_id(producer: TopicProducer) -> str:
     return _NONE if producer.transaction is None else producer.transaction.transactional_id
 
 
-def _producer_row(producer: TopicProducer, times: Times, now: float) -> Row:
+def _producer_row(producer: TopicProducer, times: TimeFormatter, now: float) -> Row:
     last = _NONE if producer.last_write_ms < 0 else times.exact(producer.last_write_ms / 1000, now)
     statuses = producer.open_by_status
     tone = Tone.BAD if TransactionStatus.HANGING in statuses else Tone.WARN if statuses else Tone.MUTED
     cells = (
-        Run(str(producer.id)),
-        Run(safe(_transactional_id(producer)), Tone.MUTED if producer.transaction is None else Tone.NORMAL),
-        Run(number(len(producer.on)), Tone.MUTED),
-        Run(last, Tone.MUTED),
-        Run(_describe_open_transactions(producer, now), tone),
-        Run(str(producer.epoch), Tone.MUTED),
+        TextRun(str(producer.id)),
+        TextRun(
+            safe(_transactional_id(producer)), Tone.MUTED if producer.transaction is None else Tone.NORMAL
+        ),
+        TextRun(number(len(producer.on)), Tone.MUTED),
+        TextRun(last, Tone.MUTED),
+        TextRun(_describe_open_transactions(producer, now), tone),
+        TextRun(str(producer.epoch), Tone.MUTED),
     )
     return Row(producer.id, cells)
 

@@ -6,24 +6,24 @@ from collections.abc import Collection, Hashable, Mapping, Sequence
 
 from textual import on
 
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.groups.view import Wanted
+from ktui.adapters.groups.view import GroupInterest
 from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.selected import Selection
-from ktui.tui.cells.rates import RateLook
+from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.help_page import REPLICAS, HelpPage
-from ktui.tui.views.overview.traffic import OF_CLUSTER
+from ktui.tui.views.overview.traffic import CLUSTER_SPARK_WIDTHS
 from ktui.tui.views.tabbed_view import TabbedView
 from ktui.tui.views.topic.dead_letter_note import DeadLetterNote
 from ktui.tui.views.topic.details import DetailsReader
-from ktui.tui.views.topic.facts import facts, title
+from ktui.tui.views.topic.facts import summary_lines, title
 from ktui.tui.views.topic.tabs import TABS, TabContext, TopicTab
 from ktui.widgets.tables.big_table import BigTable
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 class TopicView(TabbedView):
@@ -81,8 +81,8 @@ class TopicView(TabbedView):
         topic = self._topic
         if topic is not None and self.is_shown:
             self._details.keep_fresh(topic)
-        renderer = RateLook(self.state.rates, OF_CLUSTER.at(self.available_width))
-        lines = facts(self.state.snapshot, topic, renderer) if topic is not None else ()
+        renderer = RateRenderer(self.state.rates, CLUSTER_SPARK_WIDTHS.at(self.available_width))
+        lines = summary_lines(self.state.snapshot, topic, renderer) if topic is not None else ()
         self.show_facts(lines and (*lines, *self._dead_letters.lines(self.subject)))
         self._active_tab.draw(topic)
         self.show_tabs(self._active_tab.note())
@@ -92,18 +92,20 @@ class TopicView(TabbedView):
         """Redraw the page once per second."""
         self.update_view()
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the read failures to display, including those of the active tab."""
         return (*super().faults(), *self._active_tab.faults())
 
     def title(self) -> Line:
         topic = self._topic
-        return (Run(safe(self.subject), Tone.TITLE),) if topic is None else title(topic, self.state.snapshot)
+        return (
+            (TextRun(safe(self.subject), Tone.TITLE),) if topic is None else title(topic, self.state.snapshot)
+        )
 
     def remarks(self) -> Sequence[Line]:
         """Return the note next to the title that counts the marked rows, if there are any."""
         return (
-            ((Run(f"{len(self._active_tab.marks):,} marked", Tone.ACCENT),),)
+            ((TextRun(f"{len(self._active_tab.marks):,} marked", Tone.ACCENT),),)
             if self._active_tab.marks
             else ()
         )
@@ -185,6 +187,6 @@ class TopicView(TabbedView):
         """Return the name of the displayed topic as a set."""
         return {self.subject}
 
-    def wanted_groups(self) -> Wanted:
+    def wanted_groups(self) -> GroupInterest:
         """Return the group data that the active tab needs."""
         return self._active_tab.wanted_groups()

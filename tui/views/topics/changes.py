@@ -7,36 +7,36 @@ import contextlib
 from collections.abc import Awaitable, Callable, Mapping
 from typing import TYPE_CHECKING, Final, TypeVar
 
-from ktui.adapters.changes.admin import Defaults
+from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.operations.alter_configs import alter_configs_of
+from ktui.adapters.changes.operations.alter_configs import build_config_change
 from ktui.adapters.changes.operations.delete_topics import DeleteTopicsOperation
-from ktui.adapters.changes.operator import Paths
-from ktui.adapters.changes.spec import CreateTopic, plain_value
+from ktui.adapters.changes.operator import ChangePaths
+from ktui.adapters.changes.spec import CreateTopic, to_broker_value
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.changes.topics.definition import newest_definition
-from ktui.adapters.changes.topics.several import MOST
+from ktui.adapters.changes.topics.several import MAX_BULK_TOPICS
 from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.common.errors import AdapterError
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selected import Selection
-from ktui.tui.console.asking import on_feed
+from ktui.tui.console.asking import run_on_feed
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.dialogs.asking import ask_and_show
+from ktui.tui.dialogs.asking import run_form_flow
 from ktui.tui.dialogs.change_dialog import ChangeDialog
-from ktui.tui.dialogs.host import PATIENCE_S, DialogHost
+from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost
 from ktui.tui.dialogs.records.produce_form import ProduceForm
-from ktui.tui.kinds.brokers import BrokerHere
-from ktui.tui.views.messages import Go, TopicGone
-from ktui.tui.views.topics.create_topic import CreateTopicForm, Model
+from ktui.tui.kinds.brokers import SelectedBroker
+from ktui.tui.views.messages import Navigate, TopicGone
+from ktui.tui.views.topics.create_topic import CreateTopicForm, SourceTopic
 from ktui.tui.views.topics.delete_topic import DeleteTopicDialog
-from ktui.tui.views.topics.edit_config import RESET, EditConfigForm, more_settings, setting_meant
+from ktui.tui.views.topics.edit_config import RESET, EditConfigForm, complete_config_name, parse_extra_configs
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 T = TypeVar("T")
-LOOK_S: Final = 0.05
+POLL_INTERVAL_S: Final = 0.05
 
 
 async def create(app: DialogHost, chosen: Selection) -> None:
@@ -68,16 +68,16 @@ async def _run_create_form(
     inputs_before = app.inputs
     await _wait_for_topic(state, created)
     if app.inputs == inputs_before:  # Do not switch screens on a user who has moved on.
-        app.post_message(Go(Place(ScreenName.TOPIC, created)))
+        app.post_message(Navigate(Location(ScreenName.TOPIC, created)))
 
 
 async def _wait_for_topic(state: ConsoleState, name: str) -> None:
     """Wait until the topic appears in the cluster state, or until a short timeout expires."""
-    attempts = int(PATIENCE_S / LOOK_S)
+    attempts = int(PREFETCH_TIMEOUT_S / POLL_INTERVAL_S)
     for _ in range(attempts):
         if state.newest.topics.get(name) is not None:
             return
-        await asyncio.sleep(LOOK_S)
+        await asyncio.sleep(POLL_INTERVAL_S)
 
 
 async def produce(app: DialogHost, chosen: Selection) -> None:
@@ -97,8 +97,8 @@ async def delete(app: DialogHost, chosen: Selection) -> None:
     if not names:
         app.refuse("No topic is selected.")
         return
-    if len(names) > MOST:
-        app.refuse(f"{len(names)} topics are marked, but at most {MOST} can be deleted at once.")
+    if len(names) > MAX_BULK_TOPICS:
+        app.refuse(f"{len(names)} topics are marked, but at most {MAX_BULK_TOPICS} can be deleted at once.")
         return
     state = app.state
     if len(names) > 1:
@@ -116,7 +116,7 @@ async def delete(app: DialogHost, chosen: Selection) -> None:
 
 async def recreate(app: DialogHost, chosen: Selection) -> None:
     """Open the form that creates a topic, prefilled with the saved definition of a topic that ktui deleted."""
-    directory, name = Paths().definitions, chosen.topic
+    directory, name = ChangePaths().definitions, chosen.topic
     definition = await asyncio.to_thread(newest_definition, directory, name, app.state.newest.cluster_id)
     if definition is None:
         app.refuse(f"No saved definition of {name or 'any topic in this cluster'} was found in {directory}.")
@@ -130,8 +130,8 @@ async def edit_config(app: DialogHost, chosen: Selection) -> None:
     if not owners:
         app.refuse("Select a topic or broker to edit its configs.")
         return
-    if len(owners) > MOST:
-        app.refuse(f"{len(owners)} topics are marked, but at most {MOST} can be changed at once.")
+    if len(owners) > MAX_BULK_TOPICS:
+        app.refuse(f"{len(owners)} topics are marked, but at most {MAX_BULK_TOPICS} can be changed at once.")
         return
     known = await _fetch_configs(app.state, owners[0])
 
@@ -140,35 +140,37 @@ async def edit_config(app: DialogHost, chosen: Selection) -> None:
         key, all_brokers = values["key"].strip(), ConfigOwner.all_brokers()
         if not known:  # The configs did not load in time, so the form could not complete the name.
             with contextlib.suppress(AdapterError):
-                names = await on_feed(
+                names = await run_on_feed(
                     app.state.feed, lambda cluster: read_configs(cluster.operator.admin, owners[0])
                 )
-                key = setting_meant(key, names)
+                key = complete_config_name(key, names)
         targets = (all_brokers,) if values.get("whose") == all_brokers.text else owners
         if values["what"] == RESET:
-            return alter_configs_of(targets, {}, (key,))
-        return alter_configs_of(
-            targets, {key: plain_value(key, values["value"].strip()), **more_settings(values)}
+            return build_config_change(targets, {}, (key,))
+        return build_config_change(
+            targets, {key: to_broker_value(key, values["value"].strip()), **parse_extra_configs(values)}
         )
 
     def form() -> EditConfigForm:
         """Create the config form."""
         return EditConfigForm(owners, known, chosen.setting)
 
-    await ask_and_show(app, form, build_change, title="Change a config", action="Change")
+    await run_form_flow(app, form, build_change, title="Change a config", action="Change")
 
 
 def _config_owners(chosen: Selection) -> tuple[ConfigOwner, ...]:
     """Return the resources whose configs are to be edited: the selected broker, or else the selected topics."""
-    if (broker := chosen.resource_as(BrokerHere)) is not None:
+    if (broker := chosen.resource_as(SelectedBroker)) is not None:
         return (ConfigOwner.broker(broker.id),)
     return tuple(map(ConfigOwner.topic, chosen.topics))
 
 
-async def _fetch_or_default(state: ConsoleState, request: Callable[[Cluster], Awaitable[T]], default: T) -> T:
+async def _fetch_or_default(
+    state: ConsoleState, request: Callable[[LiveCluster], Awaitable[T]], default: T
+) -> T:
     """Run a request on the feed, and return `default` if it fails or times out, so that a form can open anyway."""
     try:
-        return await asyncio.wait_for(on_feed(state.feed, request), PATIENCE_S)
+        return await asyncio.wait_for(run_on_feed(state.feed, request), PREFETCH_TIMEOUT_S)
     except (AdapterError, TimeoutError):
         return default
 
@@ -186,12 +188,12 @@ async def _fetch_configs(state: ConsoleState, owner: ConfigOwner | None = None) 
     )
 
 
-async def _fetch_defaults(state: ConsoleState) -> Defaults:
+async def _fetch_defaults(state: ConsoleState) -> TopicDefaults:
     """Fetch the brokers' defaults for new topics, or return empty defaults on failure."""
-    return await _fetch_or_default(state, lambda cluster: cluster.operator.defaults(), Defaults())
+    return await _fetch_or_default(state, lambda cluster: cluster.operator.defaults(), TopicDefaults())
 
 
-async def _fetch_source_topic(state: ConsoleState, like: str | None) -> Model | None:
+async def _fetch_source_topic(state: ConsoleState, like: str | None) -> SourceTopic | None:
     """Return the topic named `like` with its non-sensitive config overrides, or None if there is no such topic."""
     topic = None if like is None else state.newest.topics.get(like)
     if topic is None:
@@ -200,16 +202,17 @@ async def _fetch_source_topic(state: ConsoleState, like: str | None) -> Model | 
 
     try:
         details = await asyncio.wait_for(
-            on_feed(
-                state.feed, lambda cluster: fetch_topic_details(cluster.pool, topic, timeout_s=PATIENCE_S)
+            run_on_feed(
+                state.feed,
+                lambda cluster: fetch_topic_details(cluster.pool, topic, timeout_s=PREFETCH_TIMEOUT_S),
             ),
-            PATIENCE_S + 0.5,
+            PREFETCH_TIMEOUT_S + 0.5,
         )
     except (AdapterError, TimeoutError):
-        return Model(topic)
+        return SourceTopic(topic)
     overrides: Mapping[str, str] = {
         value.name: value.value
         for value in details.overrides
         if value.value is not None and not value.is_sensitive
     }
-    return Model(topic, None if details.configs is None else overrides)
+    return SourceTopic(topic, None if details.configs is None else overrides)

@@ -8,7 +8,7 @@ from typing import ClassVar
 from textual import on
 
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.rates import RATE
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.kinds.records import tail_filter
@@ -16,11 +16,11 @@ from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.messages import Go
+from ktui.tui.views.messages import Navigate
 from ktui.tui.views.topics.view import TopicsView
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 class TopicChoice(TopicsView):
@@ -59,7 +59,7 @@ class TopicChoice(TopicsView):
         self._is_exact_name = False
         """Whether the filter is the full name of a topic that has not been opened yet."""
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Show the picker, and discard the previous sort state and record filter."""
         self._is_by_rate, self._record_filter, self._is_exact_name = False, "", False
         super().show_location(place)
@@ -99,13 +99,13 @@ class TopicChoice(TopicsView):
             return super().title()
         shown = number(self.table.model.count)
         return (
-            Run(
+            TextRun(
                 f"Select a topic to search for {safe(self._record_filter)}"
                 if self._record_filter
                 else "Select a topic",
                 Tone.TITLE,
             ),
-            Run(f"  {shown} of {counted(len(topics), 'topic')}", Tone.MUTED),
+            TextRun(f"  {shown} of {counted(len(topics), 'topic')}", Tone.MUTED),
         )
 
     def show_model(self, model: RowModel) -> None:
@@ -132,12 +132,12 @@ class TopicChoice(TopicsView):
     def _open_records(self, topic: str) -> None:
         """Open the Records screen for `topic`, with the record filter if one was typed."""
         record_filter, self._record_filter, self._is_exact_name = self._record_filter, "", False
-        self.post_message(Go(Place(ScreenName.TAIL, topic, record_filter or None)))
+        self.post_message(Navigate(Location(ScreenName.TAIL, topic, record_filter or None)))
 
-    def location_for_command(self, command: str) -> Place | None:
+    def location_for_command(self, command: str) -> Location | None:
         """Return the location that `command` opens, adding the typed record filter to `tail-here`."""
         if command == "tail-here" and self._record_filter:
-            return Place(ScreenName.TAIL, self.current_topic(), self._record_filter)
+            return Location(ScreenName.TAIL, self.current_topic(), self._record_filter)
         return super().location_for_command(command)
 
     def offered_commands(self) -> frozenset[str]:

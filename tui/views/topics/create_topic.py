@@ -9,44 +9,49 @@ from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual.binding import Binding, BindingType
 
-from ktui.adapters.changes.admin import Defaults
-from ktui.adapters.changes.plan import Outcome
-from ktui.adapters.changes.shell import create_line
+from ktui.adapters.changes.admin import TopicDefaults
+from ktui.adapters.changes.plan import ChangeOutcome
+from ktui.adapters.changes.shell import format_create_command
 from ktui.adapters.changes.spec import CreateTopic
-from ktui.adapters.changes.topics.create_fields import CREATE_FIELDS, MIN_ISR, OWN_LINES, POLICIES
+from ktui.adapters.changes.topics.create_fields import (
+    CREATE_FIELDS,
+    DEDICATED_CONFIG_FIELDS,
+    MIN_ISR,
+    POLICIES,
+)
 from ktui.adapters.changes.topics.warnings import create_warnings
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.config_values import ConfigValue
-from ktui.adapters.cluster.min_isr import any_strict
+from ktui.adapters.cluster.min_isr import any_strict_min_isr
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import BrokerStates
-from ktui.tui.console.asking import on_feed
+from ktui.tui.console.asking import run_on_feed
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.dialogs.change_form import line_of
-from ktui.tui.dialogs.settings_help import about
+from ktui.tui.dialogs.change_form import input_spec
+from ktui.tui.dialogs.settings_help import config_help_text
 from ktui.tui.text.formats import UNKNOWN, duration_ms
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.topics import new_topic
 from ktui.widgets.forms.form import FormOutcome, FormScreen
 from ktui.widgets.forms.form_fields import FieldSpec
 from ktui.widgets.forms.typed_fields import LinesInput
-from ktui.widgets.text.cells import Line, Run, Tone, line
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 
 _DEFAULT: Final = "broker default"
 _SAFER: Final = "safer than the broker default of 1"
-SAFE_COPIES: Final = 3
+SAFE_REPLICATION_FACTOR: Final = 3
 """The replication factor that tolerates one broker failing while another is being restarted."""
 
 
 @frozen
-class Model:
+class SourceTopic:
     """An existing topic whose settings prefill the form for a new topic."""
 
     topic: Topic
@@ -54,7 +59,7 @@ class Model:
     """The topic's config overrides, or None if they could not be read."""
 
 
-MOST_SHOWN: Final = 120
+MAX_COMMAND_LENGTH: Final = 120
 """The number of characters of the shell command to preview, about two lines.
 
 The fields need space too, and ctrl+y copies the whole command.
@@ -76,10 +81,10 @@ class CreateTopicForm(FormScreen):
     def __init__(
         self,
         state: ConsoleState,
-        defaults: Defaults,
+        defaults: TopicDefaults,
         *,
         name: str = "",
-        like: Model | None = None,
+        like: SourceTopic | None = None,
         again: CreateTopic | None = None,
         known: Mapping[str, ConfigValue] | None = None,
     ) -> None:
@@ -91,12 +96,12 @@ class CreateTopicForm(FormScreen):
         self._state = state
         self._known = known or {}
         self._defaults = defaults
-        self.outcome: Outcome | None = None
+        self.outcome: ChangeOutcome | None = None
         title = "Create a topic" if like is None else f"Create a topic like {safe(like.topic.name)}"
         title = title if again is None else f"Recreate {safe(again.name)} as an empty topic"
-        intro = Run("ctrl+y copies the shell command. ctrl+n completes a config name.", Tone.MUTED)
+        intro = TextRun("ctrl+y copies the shell command. ctrl+n completes a config name.", Tone.MUTED)
         if like is not None and like.overrides is None:
-            intro = Run("▲ Could not read the source topic's configs, so none are copied.", Tone.WARN)
+            intro = TextRun("▲ Could not read the source topic's configs, so none are copied.", Tone.WARN)
         initial = _InitialValues.choose(
             defaults, _count_up_brokers(state.newest), like, again, len(state.newest.brokers)
         )
@@ -113,32 +118,32 @@ class CreateTopicForm(FormScreen):
         """Build the topic creation request from the form's values. Raises `ConfigError` or `ValueError` if they
         are invalid.
         """
-        return new_topic.spec_of(values, default_min_isr=self._defaults.min_isr)
+        return new_topic.parse_topic_form(values, default_min_isr=self._defaults.min_isr)
 
     def _command_and_warnings(self, values: Mapping[str, str]) -> str | Sequence[Line]:
         """Return the preview: help for the config under the cursor, or warnings and the equivalent shell command."""
         field = self.focused
         if isinstance(field, LinesInput):
-            help_text = about(field.text_before_cursor.partition("=")[0].strip(), self._known)
+            help_text = config_help_text(field.text_before_cursor.partition("=")[0].strip(), self._known)
             if help_text:
                 return help_text
         command = self._shell_command(values)
         if command is None:
             return ""
-        max_length = MOST_SHOWN * (3 if self.app.size.height >= _TALL_TERMINAL_ROWS else 1)
+        max_length = MAX_COMMAND_LENGTH * (3 if self.app.size.height >= _TALL_TERMINAL_ROWS else 1)
         if len(command) > max_length:
             command = f"{command[:max_length]}…"
         snapshot = self._state.newest
         states = BrokerStates.from_snapshot(snapshot)
         if states.up is None:
             return command
-        is_strict = any_strict(broker.version for broker in snapshot.brokers)
+        is_strict = any_strict_min_isr(broker.version for broker in snapshot.brokers)
         warnings = create_warnings(
             self._build_request(values), self._defaults, states.up, is_strict=is_strict
         )
         return (
-            *(line(Run(f"▲ {safe(warning)}", Tone.WARN)) for warning in warnings),
-            line(Run(command, Tone.MUTED)),
+            *(line(TextRun(f"▲ {safe(warning)}", Tone.WARN)) for warning in warnings),
+            line(TextRun(command, Tone.MUTED)),
         )
 
     def _shell_command(self, values: Mapping[str, str]) -> str | None:
@@ -149,7 +154,7 @@ class CreateTopicForm(FormScreen):
             spec = self._build_request(values)
         except (AdapterError, ValueError):
             return None
-        command = create_line(spec, ConnectionConfig())
+        command = format_create_command(spec, ConnectionConfig())
         return safe(f"{command} {shlex.join(self._state.settings.connection_words)}".rstrip())
 
     def action_copy_command(self) -> None:
@@ -163,8 +168,8 @@ class CreateTopicForm(FormScreen):
         """Create the topic, and return success or the error to show in the form."""
         try:
             spec = self._build_request(values)
-            self.outcome = await on_feed(self._state.feed, lambda cluster: _create_topic(cluster, spec))
-        # A preliminary request failed. A lost create response is an UnknownOutcome.
+            self.outcome = await run_on_feed(self._state.feed, lambda cluster: _create_topic(cluster, spec))
+        # A preliminary request failed. A lost create response is an UnknownOutcomeError.
         except NoResponseError as error:
             return FormOutcome(False, f"Nothing was created: {safe(str(error))}")
         except (AdapterError, ValueError) as error:
@@ -172,7 +177,7 @@ class CreateTopicForm(FormScreen):
         return FormOutcome(True)
 
 
-async def _create_topic(cluster: Cluster, spec: CreateTopic) -> Outcome:
+async def _create_topic(cluster: LiveCluster, spec: CreateTopic) -> ChangeOutcome:
     """Plan, validate and apply the creation of a topic, and wait until every partition has a leader."""
     plan = await cluster.operator.plan(spec)
     if not plan.refusals:
@@ -198,7 +203,11 @@ class _InitialValues:
 
     @staticmethod
     def choose(
-        defaults: Defaults, up: int, like: Model | None, again: CreateTopic | None, brokers: int = 0
+        defaults: TopicDefaults,
+        up: int,
+        like: SourceTopic | None,
+        again: CreateTopic | None,
+        brokers: int = 0,
     ) -> _InitialValues:
         """Choose the initial values from a deleted topic, a source topic or the broker defaults.
 
@@ -212,8 +221,8 @@ class _InitialValues:
             topic = like.topic
             shape = (topic.partition_count, topic.replication_factor, like.overrides or {})
             return _InitialValues("from the source topic", *shape, defaults.min_isr)
-        replicas = min(SAFE_COPIES, up)
-        if defaults.replication_factor == 1 <= replicas < min(SAFE_COPIES, brokers):
+        replicas = min(SAFE_REPLICATION_FACTOR, up)
+        if defaults.replication_factor == 1 <= replicas < min(SAFE_REPLICATION_FACTOR, brokers):
             reason = f"only {up} of {brokers} brokers {'is' if up == 1 else 'are'} up"
             return _InitialValues(
                 _DEFAULT, defaults.partitions, replicas, {MIN_ISR: "1"}, defaults.min_isr, reason
@@ -227,16 +236,16 @@ class _InitialValues:
 
 
 def _field_specs(
-    defaults: Defaults, name: str, initial: _InitialValues, known: tuple[str, ...]
+    defaults: TopicDefaults, name: str, initial: _InitialValues, known: tuple[str, ...]
 ) -> tuple[FieldSpec, ...]:
     """Return the form's fields, prefilled with the topic name and the initial values."""
     other_configs = dict(initial.overrides)
-    texts = {name: other_configs.pop(key, "") for name, key in OWN_LINES.items()}
+    texts = {name: other_configs.pop(key, "") for name, key in DEDICATED_CONFIG_FIELDS.items()}
     if texts["cleanup"] and texts["cleanup"] not in POLICIES:
-        other_configs[OWN_LINES["cleanup"]] = texts.pop("cleanup")
+        other_configs[DEDICATED_CONFIG_FIELDS["cleanup"]] = texts.pop("cleanup")
     texts["name"], texts["retention"] = name, _format_retention(texts["retention"])
     texts["configs"] = "\n".join(f"{key}={value}" for key, value in sorted(other_configs.items()))
-    specs = {field.name: line_of(field, texts.get(field.name, "")) for field in CREATE_FIELDS}
+    specs = {field.name: input_spec(field, texts.get(field.name, "")) for field in CREATE_FIELDS}
     specs["configs"] = replace(specs["configs"], suggestions=known)
     replicas_origin = initial.why_so_many or initial.origin
     for key, number, origin in (

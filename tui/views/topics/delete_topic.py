@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui.adapters.changes.plan import Impact, Plan
+from ktui.adapters.changes.plan import ChangePlan, TopicImpact
 from ktui.adapters.changes.spec import DeleteTopic
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog
-from ktui.tui.dialogs.change_plan import refusal_lines, warning_lines, where_line
-from ktui.tui.text.formats import UNKNOWN, age, counted, number, rate, size_in_words, topic_id
-from ktui.widgets.text.cells import Line, Run, Tone, line
+from ktui.tui.dialogs.change_plan import refusal_lines, target_line, warning_lines
+from ktui.tui.text.formats import UNKNOWN, age, counted, number, rate, size_with_unit, topic_id
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 _RECENT_WRITE_S: Final = 60.0
 """The time after its last write during which a topic counts as in use."""
@@ -25,7 +25,7 @@ class DeleteTopicDialog(ChangeDialog):
         super().__init__(state, DeleteTopic(name), "Delete a topic", action="Delete", prompt=prompt)
         self._topic_name = name
 
-    def format_plan(self, plan: Plan) -> tuple[Line, ...]:
+    def format_plan(self, plan: ChangePlan) -> tuple[Line, ...]:
         """Format the deletion plan together with the topic's current message rate."""
         settings = self._state.settings
         per_s = self._state.newest_rates.per_s(self._topic_name)
@@ -34,7 +34,7 @@ class DeleteTopicDialog(ChangeDialog):
 
 # Formatting the deletion plan
 def deletion_lines(
-    plan: Plan, cluster: str, environment: str | None, *, per_s: float | None, now: float
+    plan: ChangePlan, cluster: str, environment: str | None, *, per_s: float | None, now: float
 ) -> tuple[Line, ...]:
     """Return lines that describe what deleting a topic would destroy, with any warnings.
 
@@ -44,31 +44,31 @@ def deletion_lines(
 
 
 def _iter_deletion_lines(
-    plan: Plan, cluster: str, environment: str | None, per_s: float | None, now: float
+    plan: ChangePlan, cluster: str, environment: str | None, per_s: float | None, now: float
 ) -> Iterator[Line]:
     """Yield the lines of a deletion plan: the target, refusals, size, activity and warnings."""
-    yield where_line(plan.name, cluster, environment)
+    yield target_line(plan.name, cluster, environment)
     yield from refusal_lines(plan)
-    impact = plan.impact or Impact(None, None)
-    facts = [f"RF {number(impact.replication_factor)}", f"size {size_in_words(impact.size_bytes)}"]
+    impact = plan.impact or TopicImpact(None, None)
+    facts = [f"RF {number(impact.replication_factor)}", f"size {size_with_unit(impact.size_bytes)}"]
     if impact.partitions is not None:
         facts.insert(0, counted(impact.partitions, "partition"))
     yield line("   ".join(facts))
     yield line(f"{rate(per_s)} msg/s now   {_describe_records(impact, now)}")
     if impact.topic_id is not None:
-        yield line(Run(f"The deletion targets topic ID {topic_id(impact.topic_id)}", Tone.MUTED))
+        yield line(TextRun(f"The deletion targets topic ID {topic_id(impact.topic_id)}", Tone.MUTED))
     if impact.is_internal:
-        yield (Run("▲ This is an internal topic: Kafka stores its own state in it.", Tone.BAD),)
+        yield (TextRun("▲ This is an internal topic: Kafka stores its own state in it.", Tone.BAD),)
     if per_s:
-        yield (Run("▲ This topic is being written to right now.", Tone.BAD),)
+        yield (TextRun("▲ This topic is being written to right now.", Tone.BAD),)
     elif _has_recent_write(impact, now):
-        yield (Run("▲ This topic was written to within the last minute.", Tone.BAD),)
+        yield (TextRun("▲ This topic was written to within the last minute.", Tone.BAD),)
     yield from warning_lines(plan)
     if not plan.refusals:
         yield line("The topic's definition will be saved, but its data will be lost.")
 
 
-def _describe_records(impact: Impact, now: float) -> str:
+def _describe_records(impact: TopicImpact, now: float) -> str:
     """Describe the topic's contents, as in `newest record 3m ago   1,200 offsets`.
 
     Producers can set any timestamp, so the newest record may be dated in the future.
@@ -82,6 +82,6 @@ def _describe_records(impact: Impact, now: float) -> str:
     return f"newest record {'dated in the future' if elapsed < -_RECENT_WRITE_S else f'{age(elapsed)} ago'}{offsets}"
 
 
-def _has_recent_write(impact: Impact, now: float) -> bool:
+def _has_recent_write(impact: TopicImpact, now: float) -> bool:
     """Return whether the newest record's timestamp is within a minute of `now`."""
     return impact.last_write_ms is not None and abs(now - impact.last_write_ms / 1000) < _RECENT_WRITE_S

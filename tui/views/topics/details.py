@@ -8,26 +8,26 @@ from datetime import tzinfo
 from itertools import islice, zip_longest
 from typing import Final
 
-from ktui.adapters.cluster.health import ALL_WELL
-from ktui.adapters.cluster.model import Sizes
+from ktui.adapters.cluster.health import ALL_HEALTHY
+from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.connectors.model import NOT_ASKED, SINK, ConnectorsView
-from ktui.adapters.dead_letters.names import is_named_so
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
+from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, SINK, ConnectorsSnapshot
+from ktui.adapters.dead_letters.names import has_dead_letter_name
+from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsSnapshot
 from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
-from ktui.tui.cells.rates import OF_PARTITIONS, RateLook, common_top
-from ktui.tui.lists.classes import not_well
+from ktui.tui.cells.rates import OF_PARTITIONS, RateRenderer, shared_scale_max
+from ktui.tui.lists.classes import unhealthy_partition_indexes
 from ktui.tui.text.formats import UNKNOWN, counted, first_few, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.overview.traffic import SPANS_S
 from ktui.tui.views.partitions import rows as partition_rows
 from ktui.tui.views.topic import group_rows
-from ktui.tui.views.topics.readers import NOT_KNOWN, Reader, Readers
-from ktui.tui.views.topics.rows import kept
+from ktui.tui.views.topics.readers import UNKNOWN_CONSUMERS, ConsumerIndex, TopicConsumer
+from ktui.tui.views.topics.rows import retention_label
 from ktui.tui.views.topics.written import LastWrites
 from ktui.widgets.charts.area_chart import AreaData, area_chart
 from ktui.widgets.charts.chart_axes import short_number
@@ -35,53 +35,55 @@ from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.tables.table_lines import GUTTER, header_line, row_runs
-from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit_line
 
-MOST: Final = 1_000
+MAX_UNHEALTHY_SCANNED: Final = 1_000
 """The maximum number of unhealthy partitions that are searched for the worst ones."""
-MOST_READERS: Final = 3
-HAS_CHART: Final = 140
+MAX_CLIENT_NAMES: Final = 3
+CHART_MIN_WIDTH: Final = 140
 """The width from which a chart is shown next to the consumers."""
 CHART_ROWS: Final = 9
-LEAST_RECORD_ROWS: Final = 5
+MIN_RECORD_ROWS: Final = 5
 """The number of rows needed to list the newest records. With fewer, only the newest one is shown."""
 _TABLE_WIDTH: Final = 100
 """The maximum width of a table, which keeps its columns close together in a wide terminal."""
 
 
 @frozen
-class Surroundings:
+class TopicDetailContext:
     """The data needed to render the details of a topic, besides the topic itself."""
 
     states: BrokerStates
-    readers: Readers = NOT_KNOWN
-    groups: GroupsView = EMPTY_GROUPS
-    rates: RateLook = RateLook()
+    readers: ConsumerIndex = UNKNOWN_CONSUMERS
+    groups: GroupsSnapshot = EMPTY_GROUPS
+    rates: RateRenderer = RateRenderer()
     zone: tzinfo | None = None
     glyphs: Glyphs = Glyphs.BLOCKS
     written: LastWrites = LastWrites()
-    connectors: ConnectorsView = NOT_ASKED
-    sizes: Sizes = field(default_factory=Sizes)
+    connectors: ConnectorsSnapshot = CONNECT_NOT_CONFIGURED
+    sizes: DiskSizes = field(default_factory=DiskSizes)
     newest: Callable[[int, int], Sequence[Line]] | None = None
     """A function that formats the newest records for a width and a height, or None if they are not read."""
 
 
-def topic_lines(topic: Topic, around: Surroundings, width: int, height: int) -> Sequence[Line]:
+def topic_lines(topic: Topic, around: TopicDetailContext, width: int, height: int) -> Sequence[Line]:
     """Return as many of a topic's details as fit in the given size.
 
     An unhealthy topic shows its worst partitions. A healthy one shows its chart, clients, newest records and
     partitions.
     """
-    if topic.health is not ALL_WELL:
-        unhealthy = [(topic, index) for index in islice(not_well(topic), MOST)]
+    if topic.health is not ALL_HEALTHY:
+        unhealthy = [
+            (topic, index) for index in islice(unhealthy_partition_indexes(topic), MAX_UNHEALTHY_SCANNED)
+        ]
         if unhealthy:
             title = heading(tuple(_unhealthy_title(topic, around.readers)), width)
             lines = partition_lines(unhealthy, around.states, width, height - 1, topic.health.troubled)
             return (title, *lines)
     chart = (
         _rate_chart_lines(topic, around, width // 2 - 2)
-        if width >= HAS_CHART and height > 2 * CHART_ROWS
+        if width >= CHART_MIN_WIDTH and height > 2 * CHART_ROWS
         else ()
     )
     clients = (
@@ -93,7 +95,7 @@ def topic_lines(topic: Topic, around: Surroundings, width: int, height: int) -> 
         heading(tuple(_healthy_title(topic, around.written)), width),
         height - len(top_lines) - 2,
     )
-    if around.newest is not None and width >= HAS_CHART and remaining >= LEAST_RECORD_ROWS:
+    if around.newest is not None and width >= CHART_MIN_WIDTH and remaining >= MIN_RECORD_ROWS:
         newest = around.newest(width // 2 - 2, remaining)
         left = [tuple(fit_line(line, width // 2 - 2)) for line in newest]
         return (
@@ -114,49 +116,49 @@ def topic_lines(topic: Topic, around: Surroundings, width: int, height: int) -> 
     )
 
 
-def _unhealthy_title(topic: Topic, readers: Readers) -> Iterator[Run]:
+def _unhealthy_title(topic: Topic, readers: ConsumerIndex) -> Iterator[TextRun]:
     """Yield the heading for the list of a topic's unhealthy partitions, including its consumers."""
-    yield Run(safe(topic.name), Tone.TITLE)
-    yield Run("  unhealthy partitions, worst first", Tone.MUTED)
+    yield TextRun(safe(topic.name), Tone.TITLE)
+    yield TextRun("  unhealthy partitions, worst first", Tone.MUTED)
     names = [safe(reader.name) for reader in readers.for_topic(topic.name)]
     if names:
-        yield Run(f"  consumed by {first_few(names, MOST_READERS)}", Tone.MUTED)
+        yield TextRun(f"  consumed by {first_few(names, MAX_CLIENT_NAMES)}", Tone.MUTED)
 
 
-def _healthy_title(topic: Topic, last_writes: LastWrites) -> Iterator[Run]:
+def _healthy_title(topic: Topic, last_writes: LastWrites) -> Iterator[TextRun]:
     """Yield the heading for a healthy topic: its name, partition count, last write, retention and min ISR."""
-    yield Run(safe(topic.name), Tone.TITLE)
-    if is_named_so(topic.name):
-        yield Run("  dead-letter topic", Tone.ACCENT)
+    yield TextRun(safe(topic.name), Tone.TITLE)
+    if has_dead_letter_name(topic.name):
+        yield TextRun("  dead-letter topic", Tone.ACCENT)
     parts = [counted(topic.partition_count, "partition")]
     if (at := last_writes.at_ms.get(topic.name)) is not None:
         parts.append(f"last write {last_writes.times.short(at / 1_000, last_writes.now)}")
-    if (retention := kept(topic)) != UNKNOWN:
+    if (retention := retention_label(topic)) != UNKNOWN:
         parts.append("compacted" if topic.settings.is_only_compacted else f"retention {retention}")
     if topic.settings.min_isr is not None:
         parts.append(f"min ISR {number(topic.settings.min_isr)}")
-    yield Run(f"  {', '.join(parts)}", Tone.MUTED)
+    yield TextRun(f"  {', '.join(parts)}", Tone.MUTED)
 
 
-def _consumer_lines(topic: Topic, context: Surroundings, width: int, height: int) -> Sequence[Line]:
+def _consumer_lines(topic: Topic, context: TopicDetailContext, width: int, height: int) -> Sequence[Line]:
     """Return a table of the topic's consumers with their lag on it, worst first."""
     consumers = context.readers.for_topic(topic.name)
     if not consumers:
         if topic.is_internal:
             return ()
         message = "No consumer groups." if context.readers.is_complete else "Consumer groups unknown."
-        return ((Run(f"   {message}", Tone.MUTED),),)
+        return ((TextRun(f"   {message}", Tone.MUTED),),)
     max_rows = height - 1
     shown = consumers if len(consumers) <= max_rows else consumers[: max_rows - 1]
     rows = (_consumer_row(consumer, topic.name, context.groups) for consumer in shown)
     omitted = len(consumers) - len(shown)
     more: Sequence[Line] = (
-        ((Run(f"   and {counted(omitted, 'more group')}", Tone.MUTED),),) if omitted else ()
+        ((TextRun(f"   and {counted(omitted, 'more group')}", Tone.MUTED),),) if omitted else ()
     )
     return (*_render_table(group_rows.COLUMNS, rows, width), *more)
 
 
-def _source_connector_lines(topic: Topic, connectors: ConnectorsView) -> Iterator[Line]:
+def _source_connector_lines(topic: Topic, connectors: ConnectorsSnapshot) -> Iterator[Line]:
     """Yield a line for each of the first few source connectors that write to the topic, failed ones first.
 
     Other producers are not listed, because brokers do not record their names. A failed connector explains why
@@ -168,22 +170,22 @@ def _source_connector_lines(topic: Topic, connectors: ConnectorsView) -> Iterato
         if source.kind != SINK and source.uses_topic(topic.name)
     ]
     sources.sort(key=lambda source: (not source.has_failed, source.key))
-    for connector in sources[:MOST_READERS]:
-        name = Run(safe(connector.key), Tone.BAD if connector.has_failed else Tone.NORMAL)
-        failed = Run(", which has failed" if connector.has_failed else "", Tone.BAD)
-        yield (Run("   Written by connector ", Tone.MUTED), name, failed)
+    for connector in sources[:MAX_CLIENT_NAMES]:
+        name = TextRun(safe(connector.key), Tone.BAD if connector.has_failed else Tone.NORMAL)
+        failed = TextRun(", which has failed" if connector.has_failed else "", Tone.BAD)
+        yield (TextRun("   Written by connector ", Tone.MUTED), name, failed)
 
 
-def _consumer_row(consumer: Reader, topic: str, groups: GroupsView) -> Row:
+def _consumer_row(consumer: TopicConsumer, topic: str, groups: GroupsSnapshot) -> Row:
     """Build the row for a consumer group or a failed sink connector."""
     if not consumer.is_connector:
         return replace(group_rows.row(consumer.name, topic, groups), sign=consumer.sign)
-    blank = (Run(""),) * (len(group_rows.COLUMNS) - 2)
-    cells = (Run(safe(consumer.name)), Run("connector failed", consumer.sign.tone), *blank)
+    blank = (TextRun(""),) * (len(group_rows.COLUMNS) - 2)
+    cells = (TextRun(safe(consumer.name)), TextRun("connector failed", consumer.sign.tone), *blank)
     return Row(consumer.name, cells, sign=consumer.sign)
 
 
-def _rate_chart_lines(topic: Topic, context: Surroundings, width: int) -> Sequence[Line]:
+def _rate_chart_lines(topic: Topic, context: TopicDetailContext, width: int) -> Sequence[Line]:
     """Return a chart of the topic's recent message rate, or no lines if it had no traffic."""
     points = context.rates.rates.history(topic.name, SPANS_S[-1])
     known = [at for at, value in points if value is not None]
@@ -192,32 +194,37 @@ def _rate_chart_lines(topic: Topic, context: Surroundings, width: int) -> Sequen
     span = next((span for span in SPANS_S if span >= known[-1] - known[0]), SPANS_S[-1])
     data = AreaData(points, points[-1][0], span, short_number, context.zone)
     chart = area_chart(data, width, CHART_ROWS - 1, context.glyphs)
-    return ((Run("   Messages per second", Tone.MUTED),), *chart)
+    return ((TextRun("   Messages per second", Tone.MUTED),), *chart)
 
 
-def _partition_table_lines(topic: Topic, context: Surroundings, width: int, height: int) -> Sequence[Line]:
+def _partition_table_lines(
+    topic: Topic, context: TopicDetailContext, width: int, height: int
+) -> Sequence[Line]:
     """Return a table of as many of the topic's partitions as fit in `height`."""
     spark_width = OF_PARTITIONS.at(width)
     count = topic.partition_count
     shown = range(count if count < height else height - 2)
     rates = context.rates.rates
-    scale_max = common_top(rates, [(topic.name, index) for index in shown], spark_width)
-    row_context = partition_rows.PartitionLook(
-        context.states, with_topic=False, rates=RateLook(rates, spark_width, scale_max), sizes=context.sizes
+    scale_max = shared_scale_max(rates, [(topic.name, index) for index in shown], spark_width)
+    row_context = partition_rows.PartitionRowContext(
+        context.states,
+        with_topic=False,
+        rates=RateRenderer(rates, spark_width, scale_max),
+        sizes=context.sizes,
     )
     rows = (
         partition_rows.partition_row(topic, partition_at(topic.table, index), row_context) for index in shown
     )
     omitted = count - len(shown)
-    more: Sequence[Line] = ((Run(f"   and {number(omitted)} more", Tone.MUTED),),) if omitted else ()
-    return (*_render_table(partition_rows.of_one_topic(spark_width), rows, width), *more)
+    more: Sequence[Line] = ((TextRun(f"   and {number(omitted)} more", Tone.MUTED),),) if omitted else ()
+    return (*_render_table(partition_rows.single_topic_columns(spark_width), rows, width), *more)
 
 
 def _render_table(columns: Sequence[ColumnSpec], rows: Iterable[Row], width: int) -> Iterator[Line]:
     """Render a heading and rows as plain lines."""
     width = min(width, _TABLE_WIDTH)
     placed = lay_out(columns, width - GUTTER)
-    yield (Run(header_line(placed, None).text, Tone.MUTED),)
+    yield (TextRun(header_line(placed, None).text, Tone.MUTED),)
     for row in rows:
         yield tuple(row_runs(row, placed, width, is_selected=False))
 

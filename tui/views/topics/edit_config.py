@@ -6,17 +6,17 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.changes.spec import parse_configs, plain_value
+from ktui.adapters.changes.spec import parse_configs, to_broker_value
 from ktui.adapters.changes.topics.configs import SETTINGS, ConfigOwner
-from ktui.adapters.client.requests.config_values import ConfigType, ConfigValue, ResourceType
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigType, ConfigValue
 from ktui.adapters.common.errors import ConfigError
 from ktui.aliases import method_aliases
-from ktui.tui.dialogs.change_form import line_of
-from ktui.tui.dialogs.settings_help import about
+from ktui.tui.dialogs.change_form import input_spec
+from ktui.tui.dialogs.settings_help import config_help_text
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.form import FormScreen, Values
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
-from ktui.widgets.text.cells import Run, Tone, line
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 SET: Final = "set"
 SEVERAL: Final = "set several configs"
@@ -29,7 +29,7 @@ _PREFERRED_CONFIGS: Final = frozenset(
 """The common configs that win when a prefix such as `ret` matches several names."""
 
 
-def setting_meant(typed: str, names: Collection[str]) -> str:
+def complete_config_name(typed: str, names: Collection[str]) -> str:
     """Complete a prefix to the first suggested config name, or return it unchanged if it is exact or matches none."""
     if not typed or typed in names:
         return typed
@@ -41,7 +41,7 @@ def _sort_suggestions(names: Collection[str]) -> tuple[str, ...]:
     return tuple(sorted(names, key=lambda name: (name not in _PREFERRED_CONFIGS, name)))
 
 
-def more_settings(values: Values) -> dict[str, str]:
+def parse_extra_configs(values: Values) -> dict[str, str]:
     """Parse the additional configs to set in the same change. Raises `ConfigError` if they are malformed."""
     return parse_configs(SETTINGS.split(values.get(SETTINGS.name, "")))
 
@@ -76,9 +76,9 @@ class EditConfigForm(FormScreen):
             ),
             FieldSpec("what", "Action", kind=FieldKind.CHOICE, choices=(SET, RESET, SEVERAL), value=SET),
             FieldSpec("value", "Value", value=text, hint="units are accepted, e.g. 2d, 36h, 1 GiB"),
-            replace(line_of(SETTINGS), required=False, suggestions=names, when=("what", frozenset({SEVERAL}))),
+            replace(input_spec(SETTINGS), required=False, suggestions=names, when=("what", frozenset({SEVERAL}))),
         )  # fmt: skip
-        if first.kind is ResourceType.BROKER:
+        if first.kind is ConfigResourceType.BROKER:
             scopes = (first.text, ConfigOwner.all_brokers().text)
             fields = (
                 *fields,
@@ -90,23 +90,23 @@ class EditConfigForm(FormScreen):
             check=self.validation_errors,
             preview=self._config_help,
             action="Preview changes",
-            intro=(line(Run("Only the configs that you specify are changed.", Tone.MUTED)),),
+            intro=(line(TextRun("Only the configs that you specify are changed.", Tone.MUTED)),),
         )
 
     def values(self) -> dict[str, str]:
         """Return the form's values, with the config name completed from its prefix."""
         values = super().values()
-        return {**values, "key": setting_meant(values["key"].strip(), self._known)}
+        return {**values, "key": complete_config_name(values["key"].strip(), self._known)}
 
     def validation_errors(self, values: Values) -> Values:
         """Return the first validation error keyed by its field, or an empty mapping if there is none."""
         key = values["key"].strip()
-        text = plain_value(key, values["value"].strip())
+        text = to_broker_value(key, values["value"].strip())
         known = self._known.get(key)
         if self._known and known is None and key:
             return {"key": "unknown or read-only config"}
         try:
-            if key in more_settings(values):
+            if key in parse_extra_configs(values):
                 return {SETTINGS.name: f"{safe(key)} is already specified above"}
         except ConfigError as error:
             return {SETTINGS.name: safe(str(error))}
@@ -128,4 +128,4 @@ class EditConfigForm(FormScreen):
 
     def _config_help(self, values: Values) -> str:
         """Return the documentation of the typed config, with its current value if there is a single owner."""
-        return about(values["key"].strip(), self._known, tells_value=self._has_single_owner)
+        return config_help_text(values["key"].strip(), self._known, tells_value=self._has_single_owner)

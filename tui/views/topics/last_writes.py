@@ -8,26 +8,26 @@ from typing import TYPE_CHECKING, Final
 
 from textual.widget import Widget
 
-from ktui.adapters.common.errors import NotSupported
+from ktui.adapters.common.errors import NotSupportedError
 from ktui.aliases import method_aliases
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.views.fresh_reader import FreshReader
+from ktui.tui.views.fresh_reader import PeriodicReader
 from ktui.tui.views.topics.written import LastWrites
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 60.0
-AGAIN_S: Final = 10.0
+MIN_INTERVAL_S: Final = 10.0
 """The minimum interval between requests for one topic.
 
 A request makes the leader search a segment of each partition, so a topic with sporadic traffic must not trigger
 one every time it goes idle.
 """
-OLD_S: Final = 3_600.0
+UNSUPPORTED_RETRY_S: Final = 3_600.0
 """The delay before querying brokers that do not support the request again, in case they were upgraded."""
-ANSWER_S: Final = 5.0
-MOST_KEPT: Final = 10_000
+RESPONSE_TIMEOUT_S: Final = 5.0
+MAX_CACHED_TOPICS: Final = 10_000
 
 
 @method_aliases(look="poll", told="last_writes")
@@ -46,7 +46,7 @@ class LastWriteReader:
         """The topics to include in the next request."""
         self._requested_at: dict[str, float] = {}
         self._suspended_until = -inf
-        self._reader: FreshReader[Mapping[str, int | None]] = FreshReader(
+        self._reader: PeriodicReader[Mapping[str, int | None]] = PeriodicReader(
             state, owner, self._handle_result, self._fetch_pending, period_s=inf
         )
 
@@ -83,25 +83,25 @@ class LastWriteReader:
             name
             for name in self._idle
             if now - self._requested_at.get(name, -inf)
-            >= pace * (PERIOD_S if name in self._known else AGAIN_S)
+            >= pace * (PERIOD_S if name in self._known else MIN_INTERVAL_S)
         )
 
     def _handle_result(self) -> None:
         """Cache the fetched times, or suspend polling if the brokers do not support the request."""
-        if isinstance(self._reader.error, NotSupported):
-            self._suspended_until = self._state.monotonic() + OLD_S
+        if isinstance(self._reader.error, NotSupportedError):
+            self._suspended_until = self._state.monotonic() + UNSUPPORTED_RETRY_S
         if self._reader.error is not None:
             return
-        if len(self._known) >= MOST_KEPT:
+        if len(self._known) >= MAX_CACHED_TOPICS:
             self._known, self._requested_at = {}, {}
         self._known = {**self._known, **(self._reader.value or {})}
         self._changed()
 
-    async def _fetch_pending(self, cluster: Cluster) -> Mapping[str, int | None]:
+    async def _fetch_pending(self, cluster: LiveCluster) -> Mapping[str, int | None]:
         """Fetch the last write times of the pending topics, or of all idle topics if none is pending."""
         from ktui.adapters.polling.last_writes import fetch_last_writes
 
         known = self._state.newest.topics
         names, self._pending = self._pending or self._idle, frozenset()
         topics = [topic for name in sorted(names) if (topic := known.get(name)) is not None]
-        return await fetch_last_writes(cluster.pool, topics, timeout_s=ANSWER_S)
+        return await fetch_last_writes(cluster.pool, topics, timeout_s=RESPONSE_TIMEOUT_S)

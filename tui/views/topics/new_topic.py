@@ -9,16 +9,16 @@ from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
 from ktui.adapters.changes.spec import CreateTopic
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.typed.fields import Now
-from ktui.tui.dialogs.change_form import read_all, values_typed
+from ktui.adapters.typed.fields import FieldTimeContext
+from ktui.tui.dialogs.change_form import parse_fields, parse_form
 from ktui.tui.text.sanitise import safe
 
 _CREATE: Final = CreateTopicOperation()
-_NO_TIME: Final = Now(lambda: 0)
+_NO_TIME: Final = FieldTimeContext(lambda: 0)
 """A dummy clock, because none of the fields is a time."""
 
 
-def spec_of(typed: Mapping[str, str], *, default_min_isr: int | None = None) -> CreateTopic:
+def parse_topic_form(typed: Mapping[str, str], *, default_min_isr: int | None = None) -> CreateTopic:
     """Build a topic creation request from the form's text values.
 
     A min ISR that equals the broker default is not set as an override. Raises `ConfigError` or `ValueError` for
@@ -26,12 +26,12 @@ def spec_of(typed: Mapping[str, str], *, default_min_isr: int | None = None) -> 
     """
     if typed["min_isr"].strip() == str(default_min_isr):
         typed = {**typed, "min_isr": ""}
-    return _CREATE.build_change(values_typed(_CREATE, _effective_values(typed), _NO_TIME))
+    return _CREATE.build_change(parse_form(_CREATE, _effective_values(typed), _NO_TIME))
 
 
 def check(typed: Mapping[str, str], snapshot: ClusterSnapshot) -> dict[str, str]:
     """Validate the form's values against the cluster, and return an error message for each invalid field."""
-    values, parse_errors = read_all(_CREATE.fields, _effective_values(typed), _NO_TIME)
+    values, parse_errors = parse_fields(_CREATE.fields, _effective_values(typed), _NO_TIME)
     try:
         errors = _CREATE.field_errors(snapshot, _CREATE.build_change(values))
     except ConfigError as error:

@@ -6,37 +6,37 @@ from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.connectors.model import NOT_ASKED, SINK, ConnectorsView
+from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, SINK, ConnectorsSnapshot
 from ktui.adapters.groups.model import GroupDetail, LagStatus
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
-from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
-from ktui.adapters.problems.model import Kind, Problem, Severity
+from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.problems.book import NOT_CHECKED, ProblemsSnapshot
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity
 from ktui.aliases import method_aliases
 from ktui.tui.cells.lag_cells import is_late
 from ktui.tui.lists.slices import Steps
 from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
-from ktui.widgets.text.cells import Cell, Run, Tone
+from ktui.widgets.text.cells import Cell, TextRun, Tone
 
 NO_GROUP: Final = "none"
-MOST_NAMED: Final = 4
-AT_ONCE: Final = 2_000
+MAX_NAMES: Final = 4
+BATCH_SIZE: Final = 2_000
 """The number of group partitions to process before yielding to the event loop."""
 _ELECTION_PROTOCOLS: Final = ("connect", "sr")
 """The protocols of groups that only elect a leader: Kafka Connect and Schema Registry."""
 _SEVERITY_RANK: Final = {severity: rank for rank, severity in enumerate(Severity)}
 _PROBLEM_LABELS: Final = {
-    Kind.GROUP_LOSING_RECORDS: " losing records",
-    Kind.GROUP_STUCK: " stuck",
-    Kind.GROUP_BEHIND: " falling behind",
-    Kind.OPEN_TRANSACTION: " blocked",
-    Kind.CONNECTOR_FAILED: " failed",
-    Kind.TASK_FAILED: " failed",
+    ProblemKind.GROUP_LOSING_RECORDS: " losing records",
+    ProblemKind.GROUP_STUCK: " stuck",
+    ProblemKind.GROUP_BEHIND: " falling behind",
+    ProblemKind.OPEN_TRANSACTION: " blocked",
+    ProblemKind.CONNECTOR_FAILED: " failed",
+    ProblemKind.TASK_FAILED: " failed",
 }
 
 
-class Reader(NamedTuple):
+class TopicConsumer(NamedTuple):
     """A group that consumes a topic, or a failed sink connector that should. `problem` is its problem on that topic."""
 
     name: str
@@ -47,23 +47,23 @@ class Reader(NamedTuple):
         return self.problem is not None and self.problem.about.connector is not None
 
     @property
-    def sign(self) -> Run:
+    def sign(self) -> TextRun:
         """Return the severity symbol of the consumer's problem, which is empty if it has none."""
         if self.problem is None:
-            return Run("")
-        return Run(SEVERITY_SIGN[self.problem.severity], SEVERITY_TONE[self.problem.severity])
+            return TextRun("")
+        return TextRun(SEVERITY_SIGN[self.problem.severity], SEVERITY_TONE[self.problem.severity])
 
 
 @method_aliases(of="for_topic")
-class Readers:
+class ConsumerIndex:
     """A point-in-time index of the consumers of every topic, with their problems."""
 
     def __init__(
         self,
         by_topic: Mapping[str, Sequence[str]],
         late: Mapping[str, frozenset[str]],
-        problems: ProblemsView,
-        connectors: ConnectorsView = NOT_ASKED,
+        problems: ProblemsSnapshot,
+        connectors: ConnectorsSnapshot = CONNECT_NOT_CONFIGURED,
         *,
         is_complete: bool,
     ) -> None:
@@ -89,13 +89,13 @@ class Readers:
         self.is_complete = is_complete
         """Whether all groups are known, so that a group that is not listed for a topic does not consume it."""
 
-    def for_topic(self, topic: str) -> list[Reader]:
+    def for_topic(self, topic: str) -> list[TopicConsumer]:
         """Return the consumers of a topic, sorted by the severity of their problems and then by name."""
         sinks = [sink for sink in self._sinks if sink[0].uses_topic(topic) and topic != sink[0].dead_letters]
         sink_groups = {connector.group for connector, _ in sinks}
-        consumers = [Reader(connector.key, problem) for connector, problem in sinks]
+        consumers = [TopicConsumer(connector.key, problem) for connector, problem in sinks]
         consumers += [
-            Reader(name, self._group_problem(name, topic))
+            TopicConsumer(name, self._group_problem(name, topic))
             for name in self._by_topic.get(topic, ())
             if name not in sink_groups
         ]
@@ -114,33 +114,33 @@ class Readers:
         consumers = self.for_topic(topic.name)
         if not consumers:
             placeholder = "" if topic.is_internal else NO_GROUP if self.is_complete else UNKNOWN
-            return Run(placeholder, Tone.MUTED)
-        runs: list[Run] = []
-        for consumer in consumers[:MOST_NAMED]:
-            runs.append(Run(", " if runs else ""))
+            return TextRun(placeholder, Tone.MUTED)
+        runs: list[TextRun] = []
+        for consumer in consumers[:MAX_NAMES]:
+            runs.append(TextRun(", " if runs else ""))
             if consumer.problem is None:
-                runs.append(Run(safe(consumer.name)))
+                runs.append(TextRun(safe(consumer.name)))
                 continue
             symbol, tone = consumer.sign.text, consumer.sign.tone
-            runs.append(Run(f"{symbol} {safe(consumer.name)}", tone))
+            runs.append(TextRun(f"{symbol} {safe(consumer.name)}", tone))
             label = (
                 " stopped"
                 if consumer.problem.effect.members == 0
                 else _PROBLEM_LABELS.get(consumer.problem.kind, "")
             )
-            runs.append(Run(label, tone, is_spare=True))
-        omitted = len(consumers) - MOST_NAMED
-        return (*runs, Run(f" and {omitted:,} more")) if omitted > 0 else tuple(runs)
+            runs.append(TextRun(label, tone, is_spare=True))
+        omitted = len(consumers) - MAX_NAMES
+        return (*runs, TextRun(f" and {omitted:,} more")) if omitted > 0 else tuple(runs)
 
 
-def _consumer_sort_key(consumer: Reader) -> tuple[int, str]:
+def _consumer_sort_key(consumer: TopicConsumer) -> tuple[int, str]:
     """Return a sort key that puts consumers with the worst problems first, and then sorts by name."""
     return len(_SEVERITY_RANK) if consumer.problem is None else _SEVERITY_RANK[
         consumer.problem.severity
     ], consumer.name
 
 
-NOT_KNOWN: Final = Readers({}, {}, NOT_LOOKED, is_complete=False)
+UNKNOWN_CONSUMERS: Final = ConsumerIndex({}, {}, NOT_CHECKED, is_complete=False)
 
 
 class _GroupTopics(NamedTuple):
@@ -152,18 +152,25 @@ class _GroupTopics(NamedTuple):
 
 
 @method_aliases(look="update")
-class ReaderBook:
+class ConsumerIndexer:
     """A builder of `ConsumerIndex` objects that re-examines only the groups whose details have changed."""
 
     def __init__(self) -> None:
         self._group_topics: dict[str, _GroupTopics] = {}
         self._by_topic: dict[str, list[str]] = {}
-        self._seen: tuple[GroupsView, ProblemsView, ConnectorsView] = (EMPTY_GROUPS, NOT_LOOKED, NOT_ASKED)
-        self._readers = NOT_KNOWN
+        self._seen: tuple[GroupsSnapshot, ProblemsSnapshot, ConnectorsSnapshot] = (
+            EMPTY_GROUPS,
+            NOT_CHECKED,
+            CONNECT_NOT_CONFIGURED,
+        )
+        self._readers = UNKNOWN_CONSUMERS
 
     def update(
-        self, groups: GroupsView, problems: ProblemsView, connectors: ConnectorsView = NOT_ASKED
-    ) -> Steps[Readers]:
+        self,
+        groups: GroupsSnapshot,
+        problems: ProblemsSnapshot,
+        connectors: ConnectorsSnapshot = CONNECT_NOT_CONFIGURED,
+    ) -> Steps[ConsumerIndex]:
         """Incrementally update and return the consumer index. It is reused if no input has changed."""
         if groups is not self._seen[0]:
             yield from self._index_groups(groups)
@@ -171,12 +178,12 @@ class ReaderBook:
         if any(current is not previous for current, previous in zip(inputs, self._seen, strict=True)):
             self._seen = inputs
             lagging = {name: entry.late for name, entry in self._group_topics.items() if entry.late}
-            self._readers = Readers(
-                self._by_topic, lagging, problems, connectors, is_complete=knows_all(groups)
+            self._readers = ConsumerIndex(
+                self._by_topic, lagging, problems, connectors, is_complete=has_all_group_offsets(groups)
             )
         return self._readers
 
-    def _index_groups(self, groups: GroupsView) -> Steps[None]:
+    def _index_groups(self, groups: GroupsSnapshot) -> Steps[None]:
         """Incrementally rebuild the mapping from each topic to the groups that consume it."""
         by_topic: dict[str, list[str]] = {}
         processed = 0
@@ -185,7 +192,7 @@ class ReaderBook:
             if entry is None or entry.detail is not detail:
                 entry = self._group_topics[name] = _group_topics(detail)
                 processed += len(detail.parts or ())
-                if processed >= AT_ONCE:
+                if processed >= BATCH_SIZE:
                     processed = 0
                     yield
             for topic in entry.topics:
@@ -205,7 +212,7 @@ def _group_topics(detail: GroupDetail) -> _GroupTopics:
     return _GroupTopics(detail, tuple(dict.fromkeys(part.topic for part in parts)), lagging)
 
 
-def knows_all(groups: GroupsView) -> bool:
+def has_all_group_offsets(groups: GroupsSnapshot) -> bool:
     """Return whether the offsets of all consumer groups are loaded, so that no topic has unknown consumers."""
     if not groups.is_listed or groups.stale_coordinators or groups.faults:
         return False

@@ -10,42 +10,42 @@ from typing import Final, NamedTuple, Protocol
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
-from ktui.adapters.problems.model import About, Kind, key_of
+from ktui.adapters.problems.book import NOT_CHECKED, ProblemsSnapshot
+from ktui.adapters.problems.model import ProblemKind, ProblemSubject, problem_key
 from ktui.adapters.rates.keys import BytesRate
-from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
+from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
 from ktui.tui.cells.byte_rates import bytes_cell
-from ktui.tui.cells.rates import RateLook
-from ktui.tui.lists.name_order import NameOrder, names_before
+from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.lists.name_order import NameOrder, count_names_before
 from ktui.tui.lists.ordering import LIMIT
-from ktui.tui.lists.selection import TopicsKept
-from ktui.tui.lists.slices import at_once
-from ktui.tui.lists.topic_order import SortKey, health_order, ordered
-from ktui.tui.text.faults import mark_for
+from ktui.tui.lists.selection import TopicSelector
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.lists.topic_order import SortKey, health_sort_key, sort_topics
+from ktui.tui.text.faults import missing_value_text
 from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import health_run
+from ktui.tui.text.words import topic_health_text
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
-from ktui.tui.views.topic.deletion_waits import BEING_DELETED, deletion_words
-from ktui.tui.views.topics.readers import NOT_KNOWN, Readers
+from ktui.tui.views.topic.deletion_waits import BEING_DELETED, describe_deletion
+from ktui.tui.views.topics.readers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui.tui.views.topics.written import LastWrites
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone, line
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 
-NAME_LEAST: Final = 18
-ONE_COPY: Final = "RF 1"
-WRITTEN: Final = "written"
+MIN_NAME_WIDTH: Final = 18
+SINGLE_REPLICA_LABEL: Final = "RF 1"
+LAST_WRITE_COLUMN: Final = "written"
 """The key of the last write column. Last writes are requested for all visible rows only while it is shown."""
-_OK: Final = Run("ok", Tone.MUTED)
+_OK: Final = TextRun("ok", Tone.MUTED)
 _UNWRITABLE_PRIORITY: Final = 1 << 60
-_OTHER_SINGLE_REPLICA_KEY: Final = key_of(Kind.ONE_COPY, About(place="others"))
+_OTHER_SINGLE_REPLICA_KEY: Final = problem_key(ProblemKind.ONE_COPY, ProblemSubject(place="others"))
 
 
 @method_aliases(by="from_snapshot")
-class Held(NamedTuple):
+class TopicColumnWidths(NamedTuple):
     """The widths that the name, health and size columns need for their contents."""
 
     name: int = 60
@@ -53,36 +53,36 @@ class Held(NamedTuple):
     size: int = 8
 
     @staticmethod
-    def from_snapshot(snapshot: ClusterSnapshot) -> Held:
+    def from_snapshot(snapshot: ClusterSnapshot) -> TopicColumnWidths:
         """Compute the column widths for the topics in a snapshot."""
         topics = snapshot.topics
         health = topics.health
         is_healthy = health.worst is PartitionClass.OK and not (
             health.moving or health.not_loaded or topics.deleting
         )
-        size_width = max(6, len(mark_for(snapshot, LOG_DIRECTORIES)))
-        return Held(
+        size_width = max(6, len(missing_value_text(snapshot, LOG_DIRECTORIES)))
+        return TopicColumnWidths(
             max([8, *(chunk.longest_name for chunk in topics.chunks)]), 8 if is_healthy else 18, size_width
         )
 
 
-ANYTHING: Final = Held()
+DEFAULT_WIDTHS: Final = TopicColumnWidths()
 
 
-def columns(spark_width: int, held: Held = ANYTHING) -> tuple[ColumnSpec, ...]:
+def columns(spark_width: int, held: TopicColumnWidths = DEFAULT_WIDTHS) -> tuple[ColumnSpec, ...]:
     """Return the columns of the topic table, each no wider than its contents need."""
     return (
-        ColumnSpec("name", "NAME", held.name, min_width=min(NAME_LEAST, held.name), holds_names=True),
+        ColumnSpec("name", "NAME", held.name, min_width=min(MIN_NAME_WIDTH, held.name), holds_names=True),
         ColumnSpec("partitions", "PART", 6, Align.RIGHT, min_width=5),
         ColumnSpec("rf", "RF", 4, Align.RIGHT),
         ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=4),
         ColumnSpec("health", " HEALTH", held.health + 1),
-        rates.column(spark_width),
+        rates.message_rate_column(spark_width),
         rates.bytes_column(rank=3),
         ColumnSpec("size", "SIZE", held.size, Align.RIGHT),
         ColumnSpec("day", "GROWTH/DAY", 10, Align.RIGHT, rank=6, leaves=14),
         ColumnSpec("kept", "RETENTION", 11, min_width=9, rank=2),
-        ColumnSpec(WRITTEN, "LAST WRITE", 10, rank=5, leaves=10),
+        ColumnSpec(LAST_WRITE_COLUMN, "LAST WRITE", 10, rank=5, leaves=10),
         ColumnSpec("readers", "GROUPS", 16, grow=True, min_width=10, max_width=48, rank=1),
     )
 
@@ -93,35 +93,35 @@ COLUMNS: Final = columns(rates.IN_TABLES.narrow)
 def title(shown: int, total: int | None) -> Line:
     """Format the title with the number of listed topics. `total` is None if hidden topics are counted separately."""
     count = number(shown) if total is None else f"{number(shown)} of {number(total)}"
-    return (Run("Topics", Tone.TITLE), Run(f"  {count}", Tone.MUTED))
+    return (TextRun("Topics", Tone.TITLE), TextRun(f"  {count}", Tone.MUTED))
 
 
 @method_aliases(at="from_snapshot", warns_of_one_copy="has_single_replica_warning")
 @frozen
-class TopicLook:
+class TopicRowContext:
     """The data needed to render topic rows, besides the topics themselves."""
 
     sizes: Mapping[str, int] = field(default_factory=dict)
     size_unknown: str = UNKNOWN
     """The placeholder for an unknown size: `?`, or a label that says that access was denied."""
-    rates: RateLook = field(default_factory=RateLook)
+    rates: RateRenderer = field(default_factory=RateRenderer)
     deletions: Mapping[str, str] = field(default_factory=dict)
     """The deletion status of each topic that is being deleted, by name."""
     marks: Collection[Hashable] = frozenset()
     """The names of the marked topics."""
-    problems: ProblemsView = NOT_LOOKED
-    readers: Readers = NOT_KNOWN
+    problems: ProblemsSnapshot = NOT_CHECKED
+    readers: ConsumerIndex = UNKNOWN_CONSUMERS
     written: LastWrites = LastWrites()
     has_more_brokers: bool = False
     """Whether the cluster has several brokers, so that a topic could have more than one replica."""
 
     @staticmethod
-    def from_snapshot(snapshot: ClusterSnapshot, problems: ProblemsView) -> TopicLook:
+    def from_snapshot(snapshot: ClusterSnapshot, problems: ProblemsSnapshot) -> TopicRowContext:
         """Create a context with the sizes, deletions and broker count of a snapshot, and the given problems."""
-        return TopicLook(
+        return TopicRowContext(
             snapshot.sizes.by_topic,
-            mark_for(snapshot, LOG_DIRECTORIES),
-            deletions={topic.name: deletion_words(topic, snapshot) for topic in snapshot.topics.deleting},
+            missing_value_text(snapshot, LOG_DIRECTORIES),
+            deletions={topic.name: describe_deletion(topic, snapshot) for topic in snapshot.topics.deleting},
             problems=problems,
             has_more_brokers=len(snapshot.brokers) > 1,
         )
@@ -132,7 +132,10 @@ class TopicLook:
         If there are many such topics, the list names only some, and one problem covers the rest.
         """
         known = self.problems.by_key
-        return key_of(Kind.ONE_COPY, About(topic=name)) in known or _OTHER_SINGLE_REPLICA_KEY in known
+        return (
+            problem_key(ProblemKind.ONE_COPY, ProblemSubject(topic=name)) in known
+            or _OTHER_SINGLE_REPLICA_KEY in known
+        )
 
 
 class TopicIndex(Protocol):
@@ -176,7 +179,7 @@ class TopicsByName:
 
     def row_of(self, name: str) -> int | None:
         """Return the row of the named topic, or None if it is not listed."""
-        position = names_before(self._topics, name)
+        position = count_names_before(self._topics, name)
         if position == self.count or self._topics.topic_at(position).name != name:
             return None
         return self._apply_direction(self._order.row(position))
@@ -185,7 +188,7 @@ class TopicsByName:
 class TopicRows:
     """A table model that builds topic rows on demand from a topic index."""
 
-    def __init__(self, index: TopicIndex, look: TopicLook) -> None:
+    def __init__(self, index: TopicIndex, look: TopicRowContext) -> None:
         self.index = index
         self._context = look
 
@@ -196,30 +199,30 @@ class TopicRows:
     def row(self, index: int) -> Row:
         topic = self.index.at(index)
         if topic is None:
-            return gone_row(self.index.name_at(index))
+            return deleted_topic_row(self.index.name_at(index))
         return topic_row(topic, self._context)
 
     def index_of(self, key: Hashable) -> int | None:
         return self.index.row_of(key) if isinstance(key, str) else None
 
 
-def topic_row(topic: Topic, look: TopicLook) -> Row:
+def topic_row(topic: Topic, look: TopicRowContext) -> Row:
     """Build the table row for one topic."""
     bytes_on_disk, bytes_in = look.sizes.get(topic.name), look.rates.rates.bytes_per_s(topic.name)
     partitions, replication_factor, min_isr, health, retention_cell = _fixed_cells(topic)
-    warning = Run("")
+    warning = TextRun("")
     if topic.replication_factor == 1 and look.has_more_brokers:
-        warning = Run(" ▲", Tone.WARN) if look.has_single_replica_warning(topic.name) else warning
-        health = Run(ONE_COPY) if health == _OK else health
+        warning = TextRun(" ▲", Tone.WARN) if look.has_single_replica_warning(topic.name) else warning
+        health = TextRun(SINGLE_REPLICA_LABEL) if health == _OK else health
     cells = (
-        line(Run(safe(topic.name)), *_name_suffixes(topic, look)),
+        line(TextRun(safe(topic.name)), *_name_suffixes(topic, look)),
         partitions,
         (replication_factor, warning),
         min_isr,
-        Run(f" {health.text}", health.tone),  # The space separates it from the previous column's number.
+        TextRun(f" {health.text}", health.tone),  # The space separates it from the previous column's number.
         look.rates.cell(topic.name),
         bytes_cell(bytes_in),
-        Run(look.size_unknown if bytes_on_disk is None else size(bytes_on_disk)),
+        TextRun(look.size_unknown if bytes_on_disk is None else size(bytes_on_disk)),
         _daily_growth_cell(bytes_in),
         retention_cell,
         look.written.cell(topic.name, look.rates.rates.per_s(topic.name)),
@@ -228,26 +231,26 @@ def topic_row(topic: Topic, look: TopicLook) -> Row:
     return Row(topic.name, cells, marked=topic.name in look.marks)
 
 
-def _daily_growth_cell(bytes_in: BytesRate | None) -> Run:
+def _daily_growth_cell(bytes_in: BytesRate | None) -> TextRun:
     """Format the bytes written per day at the current rate, before retention and compaction."""
     if bytes_in is None or not bytes_in.per_s:
-        return Run(UNKNOWN if bytes_in is None else "0", Tone.MUTED)
-    return Run(f"+{size(round(bytes_in.per_s * 86_400))}")
+        return TextRun(UNKNOWN if bytes_in is None else "0", Tone.MUTED)
+    return TextRun(f"+{size(round(bytes_in.per_s * 86_400))}")
 
 
 @lru_cache(maxsize=1_024)
-def _fixed_cells(topic: Topic) -> tuple[Run, ...]:
+def _fixed_cells(topic: Topic) -> tuple[TextRun, ...]:
     """Return the cells that depend only on the topic: partition count, RF, min ISR, health and retention.
 
     They can be cached, because a changed topic is a new object. The name is excluded, because its rendering
     depends on the terminal.
     """
     return (
-        Run(number(topic.partition_count)),
-        Run(number(topic.replication_factor)),
-        Run(number(topic.settings.min_isr), Tone.MUTED),
-        Run(BEING_DELETED, Tone.WARN) if topic.is_deleting else health_run(topic.health),
-        Run(kept(topic), Tone.MUTED),
+        TextRun(number(topic.partition_count)),
+        TextRun(number(topic.replication_factor)),
+        TextRun(number(topic.settings.min_isr), Tone.MUTED),
+        TextRun(BEING_DELETED, Tone.WARN) if topic.is_deleting else topic_health_text(topic.health),
+        TextRun(retention_label(topic), Tone.MUTED),
     )
 
 
@@ -258,42 +261,42 @@ def retention(topic: Topic) -> str:
     return duration_ms(topic.settings.retention_ms)
 
 
-def kept(topic: Topic) -> str:
+def retention_label(topic: Topic) -> str:
     """Format the topic's retention and cleanup policy as `7d`, `compact`, or `7d compact` if both apply."""
     is_both = not topic.settings.is_only_compacted and "compact" in (topic.settings.cleanup_policy or "")
     return retention(topic) + (" compact" if is_both else "")
 
 
-def gone_row(name: str) -> Row:
+def deleted_topic_row(name: str) -> Row:
     """Build the placeholder row for a topic that has been deleted."""
-    blank = Run("", Tone.MUTED)
-    gone = Run(" deleted", Tone.MUTED)
-    cells = (Run(safe(name), Tone.MUTED), blank, blank, blank, gone, *(blank,) * 7)
+    blank = TextRun("", Tone.MUTED)
+    gone = TextRun(" deleted", Tone.MUTED)
+    cells = (TextRun(safe(name), Tone.MUTED), blank, blank, blank, gone, *(blank,) * 7)
     return Row(name, cells, Tone.MUTED)
 
 
-def _name_suffixes(topic: Topic, context: TopicLook) -> Iterable[Run]:
+def _name_suffixes(topic: Topic, context: TopicRowContext) -> Iterable[TextRun]:
     """Yield the labels that follow a topic's name: `internal`, and the reason why its deletion is blocked."""
     if topic.is_internal:
-        yield Run(" internal", Tone.MUTED, is_spare=True)
+        yield TextRun(" internal", Tone.MUTED, is_spare=True)
     deletion = context.deletions.get(topic.name, BEING_DELETED)
     if topic.is_deleting and deletion != BEING_DELETED:
-        yield Run(f" {deletion}", Tone.WARN)
+        yield TextRun(f" {deletion}", Tone.WARN)
 
 
-def sort_key(column: str, sizes: Mapping[str, int], of_now: RatesView = EMPTY_VIEW) -> SortKey:
+def sort_key(column: str, sizes: Mapping[str, int], of_now: RatesSnapshot = EMPTY_RATES) -> SortKey:
     """Return the ascending sort key for a column. `of_now` holds the current message rates."""
     orders: dict[str, SortKey] = {
         "partitions": lambda topic: -topic.partition_count,
         "rf": lambda topic: topic.replication_factor or 0,
-        "health": health_order,
+        "health": health_sort_key,
         "size": lambda topic: -sizes.get(topic.name, -1),
         rates.RATE: lambda topic: _busiest_first_key(topic, of_now),
     }
     return orders[column]
 
 
-def first_order(topics: TopicMap) -> str:
+def default_sort_column(topics: TopicMap) -> str:
     """Return the initial sort column: the message rate, or the name if there are very many topics.
 
     Every order except by name lists a limited number of topics, and none may be missing at first.
@@ -301,12 +304,12 @@ def first_order(topics: TopicMap) -> str:
     return rates.RATE if len(topics) <= LIMIT else "name"
 
 
-def first_topics(topics: TopicMap) -> TopicIndex:
+def initial_topic_index(topics: TopicMap) -> TopicIndex:
     """Return the topics to list at startup in the default order, before any rate is known."""
-    listed = at_once(TopicsKept(is_listed).select(topics))
-    if first_order(topics) == "name":
+    listed = run_steps_sync(TopicSelector(is_listed).select(topics))
+    if default_sort_column(topics) == "name":
         return TopicsByName(listed)
-    return at_once(ordered(listed, sort_key(rates.RATE, {}), is_reversed=False))
+    return run_steps_sync(sort_topics(listed, sort_key(rates.RATE, {}), is_reversed=False))
 
 
 def is_listed(topic: Topic) -> bool:
@@ -322,12 +325,12 @@ def _is_unwritable(topic: Topic) -> bool:
     return bool(topic.health.offline or topic.health.under_min_isr)
 
 
-def _busiest_first_key(topic: Topic, current_rates: RatesView) -> int:
+def _busiest_first_key(topic: Topic, current_rates: RatesSnapshot) -> int:
     """Return a sort key that puts the busiest topics first, and internal topics last among equals.
 
     Unwritable topics go to the very top. Their rate would put them last, but users look for them first.
     """
-    order = 2 * rates.rates_order(current_rates, topic.name) + topic.is_internal
+    order = 2 * rates.rate_sort_key(current_rates, topic.name) + topic.is_internal
     return order - (_UNWRITABLE_PRIORITY if _is_unwritable(topic) else 0)
 
 

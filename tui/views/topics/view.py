@@ -12,37 +12,37 @@ from textual import on
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.aliases import method_aliases
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.cells.partition_cells import BrokerStates
-from ktui.tui.cells.rates import BUSIEST_LOOKED_AT, RATE, RateLook
+from ktui.tui.cells.rates import RATE, SHARED_SCALE_TOPICS, RateRenderer
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.cut_off import cut_off
-from ktui.tui.lists.kept_order import KeptOrder
+from ktui.tui.lists.cut_off import find_interrupted_topics
+from ktui.tui.lists.kept_order import CachedOrder
 from ktui.tui.lists.ordering import LIMIT, KeyOrder
-from ktui.tui.lists.selection import TopicsKept
+from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.slices import Steps
-from ktui.tui.lists.topic_order import OrderedTopics, ordered
+from ktui.tui.lists.topic_order import OrderedTopics, sort_topics
 from ktui.tui.text.formats import number
 from ktui.tui.text.verdict import NO_TOPICS
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.help_page import HEALTH, HelpPage
-from ktui.tui.views.messages import Go
-from ktui.tui.views.overview.traffic import changes_of_late
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.overview.traffic import recent_activity_changes
 from ktui.tui.views.topics import rows
-from ktui.tui.views.topics.details import Surroundings, topic_lines
+from ktui.tui.views.topics.details import TopicDetailContext, topic_lines
 from ktui.tui.views.topics.last_writes import LastWriteReader
 from ktui.tui.views.topics.newest import NewestRecords
-from ktui.tui.views.topics.readers import ReaderBook
+from ktui.tui.views.topics.readers import ConsumerIndexer
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 CHANGES: Final = frozenset({"add-partitions", "edit-config", "elect", "move"})
 """The commands that change the selected topics."""
 BUSIEST: Final = "busiest"
 STOPPED: Final = "stopped"
-OF_LATE: Final = {
+ACTIVITY_FILTERS: Final = {
     STOPPED: "went idle in the last five minutes",
     "began": "became active in the last five minutes",
 }
@@ -94,12 +94,12 @@ class TopicsView(DetailedTableView):
         """Whether the user has chosen a sort order."""
         self._activity_filter: str | None = None
         """The key in `ACTIVITY_FILTERS` that limits the list, or None to list all topics."""
-        self._consumers = ReaderBook()
+        self._consumers = ConsumerIndexer()
         self._last_writes = LastWriteReader(state, self, self.update_view)
         self._newest = NewestRecords(state, self, self._refresh_details)
-        self._selector: TopicsKept | None = None
+        self._selector: TopicSelector | None = None
         self._selector_key: Hashable = None
-        self._order: KeptOrder[OrderedTopics] = KeptOrder(state.monotonic)
+        self._order: CachedOrder[OrderedTopics] = CachedOrder(state.monotonic)
         self._ordered_by = (state.rates, state.snapshot.sizes.by_topic)
         """The rates and sizes at the time of the last sort."""
 
@@ -112,7 +112,7 @@ class TopicsView(DetailedTableView):
             yield from self._activity_change_index() if self._activity_filter else self._sorted_topic_index()
         )
         rates = self.state.rate_renderer(self.spark_width, self._shared_scale_topics)
-        context = rows.TopicLook.from_snapshot(snapshot, self.state.problems)
+        context = rows.TopicRowContext.from_snapshot(snapshot, self.state.problems)
         column = None if self._activity_filter else self.sort[0]
         if column == RATE and self._has_user_sort:
             rates = replace(rates, ordered_by=self._ordered_by[0])
@@ -128,7 +128,7 @@ class TopicsView(DetailedTableView):
 
     def default_sort_column(self, topics: TopicMap) -> str:
         """Return the column to sort by until the user chooses one."""
-        return rows.first_order(topics)
+        return rows.default_sort_column(topics)
 
     def show_model(self, model: RowModel) -> None:
         self._fit_columns()  # Column widths depend on the contents.
@@ -158,7 +158,7 @@ class TopicsView(DetailedTableView):
     def _poll_last_writes(self) -> None:
         """Poll the last writes of the visible topics, or only of the selected topic if that column does not fit."""
         selected = self.current_topic()
-        if rows.WRITTEN in self.table.shown_columns:
+        if rows.LAST_WRITE_COLUMN in self.table.shown_columns:
             self._last_writes.poll(self.visible_topics())
         elif selected is not None and self.detail_panel.display:
             self._last_writes.poll((selected,))
@@ -176,11 +176,11 @@ class TopicsView(DetailedTableView):
         if topic is None:
             return ()
         state = self.state
-        context = Surroundings(
+        context = TopicDetailContext(
             BrokerStates.from_snapshot(snapshot),
             (yield from self._consumers.update(state.groups, state.problems, state.connectors)),
             state.groups,
-            RateLook(state.rates),
+            RateRenderer(state.rates),
             state.times.shown_zone,
             state.glyphs,
             self._last_writes.last_writes,
@@ -195,15 +195,17 @@ class TopicsView(DetailedTableView):
 
         These are the visible topics plus the busiest ones, so that the scale does not change while scrolling.
         """
-        return {*self.visible_topics(), *self.state.rates.busiest(BUSIEST_LOOKED_AT)}
+        return {*self.visible_topics(), *self.state.rates.busiest(SHARED_SCALE_TOPICS)}
 
     def _activity_change_index(self) -> Steps[rows.TopicIndex]:
         """Return the topics that recently became active or went idle, newest change first."""
         yield from ()
         topics, matches = self.state.snapshot.topics, self.name_filter.matches
-        changes = changes_of_late(self.state.rates, self._activity_filter, self.state.now())
+        changes = recent_activity_changes(self.state.rates, self._activity_filter, self.state.now())
         if self._activity_filter == STOPPED:
-            changes = sorted([*changes, *cut_off(topics, self.state.rates)], key=lambda entry: -entry.at)
+            changes = sorted(
+                [*changes, *find_interrupted_topics(topics, self.state.rates)], key=lambda entry: -entry.at
+            )
         names = [name for change in changes if topics.get(name := change.topic) is not None and matches(name)]
         return OrderedTopics(KeyOrder(list(dict.fromkeys(names))), topics)
 
@@ -223,15 +225,15 @@ class TopicsView(DetailedTableView):
             """Sort the topics, and remember the rates and sizes that the order is based on."""
             self._ordered_by = (self.state.rates, snapshot.sizes.by_topic)
             key = rows.sort_key(column, snapshot.sizes.by_topic, self.state.rates)
-            return ordered(topics, key, is_reversed=is_descending)
+            return sort_topics(topics, key, is_reversed=is_descending)
 
         revision = {"size": snapshot.sizes.revision, RATE: self.state.rates.revision}.get(column, 0)
         cache_key = (self.sort, self._selector_key, self.state.rates.revision > 0)
         return (yield from self._order.order(cache_key, topics, revision, sort))
 
-    def show_location(self, place: Place) -> None:
+    def show_location(self, place: Location) -> None:
         """Show the screen with the activity filter or the busiest-first order that `place` asks for."""
-        self._activity_filter = place.aspect if place.aspect in OF_LATE else None
+        self._activity_filter = place.aspect if place.aspect in ACTIVITY_FILTERS else None
         if place.aspect == BUSIEST:
             self.sort, self._has_user_sort = (RATE, False), True
         super().show_location(place)
@@ -249,17 +251,19 @@ class TopicsView(DetailedTableView):
             return ()
         if self._has_user_sort or self.sort[0] != RATE:
             return super().sort_remark()
-        return (Run("busiest first", Tone.MUTED),) if self.state.rates.revision else ()
+        return (TextRun("busiest first", Tone.MUTED),) if self.state.rates.revision else ()
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        return rows.columns(spark_width, rows.Held.from_snapshot(self.state.snapshot))
+        return rows.columns(spark_width, rows.TopicColumnWidths.from_snapshot(self.state.snapshot))
 
-    def _topic_selector(self) -> TopicsKept | None:
+    def _topic_selector(self) -> TopicSelector | None:
         """Return the cached selector for the current filters, or None if no filter is active."""
         cache_key = (self.name_filter.text, self._is_hiding_internal, self._problems_only)
         if cache_key != self._selector_key:
             self._selector_key = cache_key
-            self._selector = None if cache_key == ("", False, False) else TopicsKept(self._build_predicate())
+            self._selector = (
+                None if cache_key == ("", False, False) else TopicSelector(self._build_predicate())
+            )
         return self._selector
 
     @property
@@ -285,22 +289,24 @@ class TopicsView(DetailedTableView):
 
     def title(self) -> Line:
         topics = self.state.snapshot.topics
-        name = Run("Topics", Tone.TITLE)
+        name = TextRun("Topics", Tone.TITLE)
         if not self.state.snapshot.is_loaded:
-            return (name, Run("  not loaded", Tone.MUTED))
+            return (name, TextRun("  not loaded", Tone.MUTED))
         shown = self.table.model.count
         if self._activity_filter is not None:
-            activity = Run(f"  {number(shown)} {OF_LATE[self._activity_filter]}, newest first", Tone.ACCENT)
+            activity = TextRun(
+                f"  {number(shown)} {ACTIVITY_FILTERS[self._activity_filter]}, newest first", Tone.ACCENT
+            )
             return (name, activity)
         runs = [*rows.title(shown, len(topics))]
         if shown == LIMIT and self.sort[0] != "name":
             text = f"  the first {number(LIMIT)} of {number(len(topics))} in this order"
-            runs = [name, Run(text, Tone.MUTED)]
+            runs = [name, TextRun(text, Tone.MUTED)]
         if self._problems_only:
-            runs.append(Run("  problems only", Tone.ACCENT))
+            runs.append(TextRun("  problems only", Tone.ACCENT))
         elif self._hidden_count and shown != LIMIT:
             text = f"({self.state.key('internal')} to show)"
-            hidden = Run(f"   {number(self._hidden_count)} internal hidden {text}", Tone.MUTED)
+            hidden = TextRun(f"   {number(self._hidden_count)} internal hidden {text}", Tone.MUTED)
             runs = [*rows.title(shown, None), hidden]
         return tuple(runs)
 
@@ -310,7 +316,7 @@ class TopicsView(DetailedTableView):
             and self._activity_filter is not None
             and self.name_filter.is_empty
         ):
-            return f"No topic {OF_LATE[self._activity_filter]}."
+            return f"No topic {ACTIVITY_FILTERS[self._activity_filter]}."
         if self.state.snapshot.knows_topics and self._problems_only and self.name_filter.is_empty:
             return "No topics have problems."
         if self.state.snapshot.knows_topics and not self.state.snapshot.topics:
@@ -340,7 +346,7 @@ class TopicsView(DetailedTableView):
                 self._problems_only = not self._problems_only
                 self.rebuild_from_start()
             case "describe":
-                self.post_message(Go(Place(ScreenName.TOPIC, self.current_topic(), "configuration")))
+                self.post_message(Navigate(Location(ScreenName.TOPIC, self.current_topic(), "configuration")))
             case _:
                 super().run_command(name)
 
@@ -354,7 +360,7 @@ class TopicsView(DetailedTableView):
     def _open(self, event: BigTable.Selected) -> None:
         """Open the page of the selected topic."""
         event.stop()
-        self.post_message(Go(Place(ScreenName.TOPIC, str(event.key))))
+        self.post_message(Navigate(Location(ScreenName.TOPIC, str(event.key))))
 
     def current_topic(self) -> str | None:
         """Return the name of the topic under the cursor, or None if there is no row."""

@@ -8,8 +8,8 @@ from typing import Final
 
 from ktui.frozen import frozen
 from ktui.tui.text.formats import UNKNOWN
-from ktui.tui.text.times import Times
-from ktui.widgets.text.cells import Run, Tone
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import TextRun, Tone
 
 NOW: Final = "now"
 NO_RECORD: Final = "no records"
@@ -21,14 +21,14 @@ class LastWrites:
 
     at_ms: Mapping[str, int | None] = field(default_factory=dict)
     """The timestamp of each topic's newest record, or None if the topic has no records."""
-    times: Times = Times()
+    times: TimeFormatter = TimeFormatter()
     now: float = 0.0
 
-    def cell(self, topic: str, rate: float | None) -> Run:
+    def cell(self, topic: str, rate: float | None) -> TextRun:
         """Format a topic's last write time, or `now` if it currently has traffic."""
         if rate:
-            return Run(NOW)
+            return TextRun(NOW)
         if topic not in self.at_ms:
-            return Run(UNKNOWN, Tone.MUTED)
+            return TextRun(UNKNOWN, Tone.MUTED)
         at = self.at_ms[topic]
-        return Run(NO_RECORD if at is None else self.times.short(at / 1_000, self.now), Tone.MUTED)
+        return TextRun(NO_RECORD if at is None else self.times.short(at / 1_000, self.now), Tone.MUTED)

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Final
 
-from ktui.adapters.acls.model import ScramUser, exact
+from ktui.adapters.acls.model import ScramUser, quote_if_padded
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import ColumnSpec, Run, Tone
+from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone
 
 USER_COLUMNS: Final = (
     ColumnSpec("user", "USER", 30, grow=True, min_width=16),
@@ -20,7 +20,9 @@ USER_COLUMNS: Final = (
 def user_rows(users: Iterable[ScramUser], matches: Callable[[str], bool]) -> list[Row]:
     """Build a row for each user whose name matches the filter."""
     return [
-        Row(user.name, (Run(safe(exact(user.name))), Run(mechanisms_text(user), Tone.MUTED)))
+        Row(
+            user.name, (TextRun(safe(quote_if_padded(user.name))), TextRun(mechanisms_text(user), Tone.MUTED))
+        )
         for user in users
         if matches(user.name)
     ]

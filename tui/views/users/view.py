@@ -8,14 +8,14 @@ from typing import TYPE_CHECKING, ClassVar, Final
 from ktui.adapters.acls.model import ScramUser
 from ktui.adapters.acls.questions import fetch_users
 from ktui.tui.actions.selected import Selection
-from ktui.tui.kinds.users import UserHere
+from ktui.tui.kinds.users import SelectedUser
 from ktui.tui.views.acls.access_view import AccessView
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.users import rows
 from ktui.widgets.tables.rows import Row
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 _USER_COMMANDS: Final = frozenset({"edit-config", "set-password", "delete", "delete-user"})
 
@@ -41,7 +41,7 @@ class UsersView(AccessView[ScramUser]):
         "delete": "delete",
     }
 
-    async def fetch(self, cluster: Cluster) -> tuple[ScramUser, ...]:
+    async def fetch(self, cluster: LiveCluster) -> tuple[ScramUser, ...]:
         """Fetch the SCRAM users from the cluster."""
         return await fetch_users(cluster.pool)
 
@@ -57,4 +57,4 @@ class UsersView(AccessView[ScramUser]):
     def current_selection(self) -> Selection:
         """Return the user under the cursor."""
         name = self.table.cursor_key
-        return Selection(thing=None if name is None else UserHere(str(name)), listed=UserHere.kind)
+        return Selection(thing=None if name is None else SelectedUser(str(name)), listed=SelectedUser.kind)

@@ -15,9 +15,9 @@ from ktui.adapters.client.protocol.plain_messages import (
     WireField,
     WireMessage,
     array,
-    entries,
+    struct_array,
 )
-from ktui.adapters.client.protocol.polled_messages import BY_KEY
+from ktui.adapters.client.protocol.polled_messages import MESSAGES_BY_API_KEY
 from ktui.adapters.client.protocol.primitive_types import decoding
 from ktui.adapters.common.addresses import Address
 from ktui.frozen import frozen
@@ -36,7 +36,7 @@ _METADATA: Final = WireMessage(
         WireField("throttle_time", INT32),
         WireField(
             "brokers",
-            entries(
+            struct_array(
                 WireField("id", INT32),
                 WireField("host", TEXT),
                 WireField("port", INT32),
@@ -47,13 +47,13 @@ _METADATA: Final = WireMessage(
         WireField("controller_id", INT32),
         WireField(
             "topics",
-            entries(
+            struct_array(
                 WireField("error_code", INT16),
                 WireField("name", TEXT),
                 WireField("is_internal", BOOL),
                 WireField(
                     "partitions",
-                    entries(
+                    struct_array(
                         WireField("error_code", INT16),
                         WireField("index", INT32),
                         WireField("leader", INT32),
@@ -84,7 +84,7 @@ class BrokerView:
 async def fetch_view(connection: Connection, topic: str | None) -> BrokerView:
     """Return the broker's view of the cluster, from a Metadata request for at most one topic.
 
-    Raises ConnectionBroke or ProtocolError.
+    Raises ConnectionLostError or ProtocolError.
     """
     values = {"topics": () if topic is None else (topic,)}
     response = await _exchange(connection, ApiKey.METADATA, _METADATA, _METADATA_VERSION, values)
@@ -101,12 +101,12 @@ async def fetch_view(connection: Connection, topic: str | None) -> BrokerView:
 
 
 async def is_migrating(connection: Connection) -> bool:
-    """Return whether the broker is configured to migrate to KRaft. Raises ConnectionBroke or ProtocolError."""
+    """Return whether the broker is configured to migrate to KRaft. Raises ConnectionLostError or ProtocolError."""
     offered = connection.versions.get(ApiKey.API_VERSIONS)
     if offered is None or offered.highest < _TAGGED_API_VERSIONS:
         return False
     values = {"client_software_name": "kafka-ktui", "client_software_version": "0"}
-    message = BY_KEY[ApiKey.API_VERSIONS]
+    message = MESSAGES_BY_API_KEY[ApiKey.API_VERSIONS]
     response = await _exchange(connection, ApiKey.API_VERSIONS, message, _TAGGED_API_VERSIONS, values)
     return bool(response.zk_migration_ready)
 

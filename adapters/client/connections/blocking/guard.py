@@ -16,17 +16,17 @@ from ktui.adapters.client.connections.blocking.classify import (
     topic_created_by,
     was_read_from_zookeeper,
 )
-from ktui.adapters.client.connections.blocking.slots import DRAIN_S, ClusterSlots, Slot, Unanswered
+from ktui.adapters.client.connections.blocking.slots import DRAIN_S, ClusterSlots, Slot, UnansweredRequest
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
-    ConnectionBroke,
+    ConnectionLostError,
     NoResponseError,
     ProtocolError,
-    RequestWithheld,
+    RequestWithheldError,
 )
 
 T = TypeVar("T")
@@ -53,7 +53,7 @@ ReadRegistrations = Callable[[], Awaitable[Registrations]]
 """A function that reads the registrations. It raises AdapterError if ZooKeeper is not responding."""
 
 
-class WithheldFromBroker(RequestWithheld):
+class WithheldFromBrokerError(RequestWithheldError):
     """The request was withheld from one broker. Another broker may accept it."""
 
     def __init__(self, message: str, address: Address, *, is_temporary: bool = False) -> None:
@@ -67,7 +67,7 @@ class Permit(NamedTuple):
     """A locked slot in which the request is already recorded. It must be passed to `send` at once."""
 
     slot: Slot
-    request: Unanswered
+    request: UnansweredRequest
     view: BrokerView
 
 
@@ -91,7 +91,7 @@ class BlockingGuard:
         """Wait for the broker's slot, or return None at once if the request cannot block.
 
         With `has_alternatives`, give up early so that the caller can try another broker.
-        Raises RequestWithheld. After any other error the connection must be closed.
+        Raises RequestWithheldError. After any other error the connection must be closed.
         """
         if not may_block(connection.versions, request):
             return None
@@ -144,7 +144,7 @@ async def _exchange(permit: Permit, connection: Connection, request: RawRequest)
         async with asyncio.timeout(max(_LATE_RESPONSE_S, permit.request.overdue_at - permit.request.sent_at)):
             response = await connection.exchange(request)
     except TimeoutError:
-        raise ConnectionBroke(f"{connection.address}: no response") from None
+        raise ConnectionLostError(f"{connection.address}: no response") from None
     permit.slot.write(None)
     with suppress(ProtocolError):  # the caller reports it
         if was_read_from_zookeeper(request, response):
@@ -182,7 +182,7 @@ class _Admission:
     async def run(self, *, has_alternatives: bool) -> Permit | None:
         """Wait for the broker's slot and return a permit, or None if the request turns out not to block.
 
-        Raises RequestWithheld if the request must not be sent.
+        Raises RequestWithheldError if the request must not be sent.
         """
         view = await self._query_broker(partial(fetch_view, topic=self._topic))
         if view.has_topic:
@@ -224,7 +224,7 @@ class _Admission:
             return None
         if slot.read() is None:
             overdue_at = now + max(OVERDUE_S, self._deadline - self._loop.time())
-            request = Unanswered(now, overdue_at, view.controller, view.brokers)
+            request = UnansweredRequest(now, overdue_at, view.controller, view.brokers)
             # Write before checking the other slots: of two racing senders, at least one then sees the other.
             slot.write(request)
             if slots.occupied(_conflicting_slots(view)) == [slot]:
@@ -234,23 +234,23 @@ class _Admission:
         return None
 
     async def _pause(self, view: BrokerView, slots: ClusterSlots, until: float) -> None:
-        """Sleep briefly. Raises WithheldFromBroker if further waiting is pointless."""
+        """Sleep briefly. Raises WithheldFromBrokerError if further waiting is pointless."""
         if slots.stuck(_conflicting_slots(view)):
             brokers = (slot.broker for slot in slots.stuck((view.broker, *view.brokers)))
             raise self._withheld_error(
-                f"ZooKeeper may be down (no response from {name_brokers(brokers)}). Once it is back, run ktui "
+                f"ZooKeeper may be down (no response from {format_brokers(brokers)}). Once it is back, run ktui "
                 "doctor --retry-zookeeper (or :retry-zookeeper in the console)"
             )
         if self._loop.time() + _POLL_S >= until:
             reason = (
-                f"{name_brokers([view.broker])} is still working on an earlier request, so ZooKeeper may be slow "
+                f"{format_brokers([view.broker])} is still working on an earlier request, so ZooKeeper may be slow "
                 "or down. Try again"
             )
             raise self._withheld_error(reason, is_temporary=True)
         await asyncio.sleep(_POLL_S * random.uniform(0.5, 1))
 
     async def _check_zookeeper(self, view: BrokerView, slots: ClusterSlots) -> None:
-        """Raise RequestWithheld if ZooKeeper is down, belongs to another cluster or does not list the broker.
+        """Raise RequestWithheldError if ZooKeeper is down, belongs to another cluster or does not list the broker.
 
         Otherwise clear the abandoned requests of brokers that have reconnected. Do nothing without ZooKeeper's
         address.
@@ -262,10 +262,10 @@ class _Admission:
                 cluster_id, registered = await self._read_registrations()
         except (AdapterError, TimeoutError):
             reason = "ZooKeeper is not responding, and the request would block a broker thread"
-            raise RequestWithheld(f"{self._not_sent}: {reason}") from None
+            raise RequestWithheldError(f"{self._not_sent}: {reason}") from None
         if None not in (cluster_id, view.cluster_id) and cluster_id != view.cluster_id:
             reason = f"the ZooKeeper given with -z belongs to cluster {cluster_id}, not {view.cluster_id}"
-            raise RequestWithheld(f"{self._not_sent}: {reason}")
+            raise RequestWithheldError(f"{self._not_sent}: {reason}")
         if registered is None:
             return
         if view.broker is not None and view.broker not in registered:
@@ -283,7 +283,7 @@ class _Admission:
         if view.broker is None:
             return
 
-        def has_changed(slot: Slot, request: Unanswered) -> bool:
+        def has_changed(slot: Slot, request: UnansweredRequest) -> bool:
             """Return whether this broker reports a different controller or live brokers than before the request."""
             if not request.brokers or slot.broker != view.broker:
                 return False
@@ -302,20 +302,20 @@ class _Admission:
                 slot.write(None)
 
     async def _query_broker(self, fetch: Callable[[Connection], Awaitable[T]]) -> T:
-        """Run `fetch` on the connection. Raises ConnectionBroke if the deadline passes."""
+        """Run `fetch` on the connection. Raises ConnectionLostError if the deadline passes."""
         allowed_s = self._deadline - self._loop.time()
         try:
             async with asyncio.timeout_at(self._deadline):
                 return await fetch(self._connection)
         except TimeoutError:
-            raise ConnectionBroke(
+            raise ConnectionLostError(
                 f"{self._connection.address}: no response within {allowed_s:.3g} s"
             ) from None
 
-    def _withheld_error(self, reason: str, *, is_temporary: bool = False) -> WithheldFromBroker:
+    def _withheld_error(self, reason: str, *, is_temporary: bool = False) -> WithheldFromBrokerError:
         """Return the error that says why the request was not sent to this broker."""
         message = f"{self._not_sent}: {reason}"
-        return WithheldFromBroker(message, self._connection.address, is_temporary=is_temporary)
+        return WithheldFromBrokerError(message, self._connection.address, is_temporary=is_temporary)
 
 
 def _conflicting_slots(view: BrokerView) -> tuple[int | None, ...]:
@@ -323,7 +323,7 @@ def _conflicting_slots(view: BrokerView) -> tuple[int | None, ...]:
     return (None, *view.brokers) if view.broker is None else (None, view.broker)
 
 
-def name_brokers(brokers: Iterable[int | None]) -> str:
+def format_brokers(brokers: Iterable[int | None]) -> str:
     """Return "broker 1" or "brokers 1, 2" for a message, or "a broker" if no id is known."""
     ids = sorted({broker for broker in brokers if broker is not None})
     if not ids:
@@ -348,10 +348,10 @@ def allow_retry(cluster_id: str | None) -> str:
     waiting = unanswered_brokers(cluster_id)
     parts = []
     if cleared:
-        parts.append(f"Requests that need ZooKeeper are allowed again on {name_brokers(cleared)}.")
+        parts.append(f"Requests that need ZooKeeper are allowed again on {format_brokers(cleared)}.")
     if waiting:
         parts.append(
-            f"Another ktui process is still waiting for {name_brokers(waiting)}. Requests will resume when "
+            f"Another ktui process is still waiting for {format_brokers(waiting)}. Requests will resume when "
             "the response arrives."
         )
     return " ".join(parts) or "No broker has an unanswered request."

@@ -27,7 +27,7 @@ _MAX_RECORD_BYTES: Final = 1 << 20
 _EXITING: Final = threading.Event()
 
 
-class Unanswered(NamedTuple):
+class UnansweredRequest(NamedTuple):
     """A request that was sent and has no response yet. Times are seconds since the epoch."""
 
     sent_at: float
@@ -95,9 +95,9 @@ class Slot:
         self.queue = FileLock(path.with_suffix(".queue"))
         """The lock held by the next sender in line, so that back-to-back requests of one process starve no other."""
         self._path = path
-        self._in_memory: Unanswered | None = None
+        self._in_memory: UnansweredRequest | None = None
 
-    def read(self) -> Unanswered | None:
+    def read(self) -> UnansweredRequest | None:
         """Return the recorded request, or None if the slot is empty. This needs no lock."""
         if self._in_memory is not None or not self.lock.is_writable:
             return self._in_memory  # a record in a read-only file could never be cleared
@@ -108,7 +108,7 @@ class Slot:
         except OSError:
             return None
 
-    def write(self, request: Unanswered | None) -> None:
+    def write(self, request: UnansweredRequest | None) -> None:
         """Record a request, or clear the slot. The caller holds the lock."""
         is_saved = self._save(b"" if request is None else json.dumps(request._asdict()).encode())
         self._in_memory = None if is_saved else request
@@ -124,19 +124,19 @@ class Slot:
             return False
 
 
-def _parse_record(data: bytes, modified_at: float) -> Unanswered:
+def _parse_record(data: bytes, modified_at: float) -> UnansweredRequest:
     """Parse a slot file's JSON. A damaged record still counts as an unanswered request."""
     try:
         fields = json.loads(data)
         controller = fields["controller"]
-        return Unanswered(
+        return UnansweredRequest(
             float(fields["sent_at"]),
             float(fields["overdue_at"]),
             None if controller is None else int(controller),
             tuple(map(int, fields["brokers"])),
         )
     except (ValueError, TypeError, LookupError):
-        return Unanswered(modified_at, modified_at)
+        return UnansweredRequest(modified_at, modified_at)
 
 
 _SLOTS: Final[dict[Path, dict[int | None, Slot]]] = {}
@@ -191,7 +191,9 @@ class ClusterSlots:
         }
         return overdue.union(slot for slot, _ in self.abandoned(among))
 
-    def abandoned(self, among: Collection[int | None] | None = None) -> Iterator[tuple[Slot, Unanswered]]:
+    def abandoned(
+        self, among: Collection[int | None] | None = None
+    ) -> Iterator[tuple[Slot, UnansweredRequest]]:
         """Yield the requests that no process waits for. Each slot is locked until the next one is requested."""
         for slot in self.occupied(among):
             if slot.lock.try_acquire():

@@ -7,20 +7,20 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from ktui.adapters.client.protocol.authorized_operations import AclOperation, operations_of
+from ktui.adapters.client.protocol.authorized_operations import AclOperation, decode_authorized_operations
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
 from ktui.adapters.client.requests.metadata.header import MetadataHeader, read_header, read_trailer
-from ktui.adapters.client.requests.metadata.layout import Layout, layout_of, topic_head
+from ktui.adapters.client.requests.metadata.layout import MetadataLayout, metadata_layout, read_topic_head
 from ktui.adapters.client.requests.metadata.request import RawMetadata
-from ktui.adapters.client.requests.metadata.tables import Regions
-from ktui.adapters.client.requests.metadata.topics import TopicProblem, TopicReader
+from ktui.adapters.client.requests.metadata.tables import ReplicaArrayCache
+from ktui.adapters.client.requests.metadata.topics import TopicErrors, TopicReader
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.common.steps import StepPace, Steps, in_steps
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-__all__ = ["MetadataDecoder", "NamedMetadata", "WholeMetadata", "in_steps", "topics_part"]
+__all__ = ["MetadataDecoder", "NamedMetadata", "WholeMetadata", "run_steps", "strip_metadata_header"]
 
 OnPart = Callable[[Sequence[TopicState]], None]
 
@@ -64,10 +64,10 @@ class NamedMetadata:
 class _TopicCache:
     """The raw topic entries and errors of the previous full Metadata response."""
 
-    layout: Layout | None
+    layout: MetadataLayout | None
     topics: list[bytes]
     """The topics' wire bytes, in response order."""
-    troubles: dict[bytes, TopicProblem]
+    troubles: dict[bytes, TopicErrors]
 
 
 @method_aliases(doubt="invalidate", forget="clear_cache", named="decode_named", whole="decode_all")
@@ -79,7 +79,7 @@ class MetadataDecoder:
 
     def __init__(self) -> None:
         self._cache = _TopicCache(None, [], {})
-        self._regions: dict[Layout, Regions] = {}
+        self._regions: dict[MetadataLayout, ReplicaArrayCache] = {}
         self._invalidated: set[bytes] = set()
 
     def invalidate(self, names: Iterable[str]) -> None:
@@ -111,25 +111,25 @@ class MetadataDecoder:
         with decoding("Metadata"):
             return (yield from _decode_named(raw, self._replica_cache(raw.version)))
 
-    def _replica_cache(self, version: int) -> Regions:
+    def _replica_cache(self, version: int) -> ReplicaArrayCache:
         """Return the cache of decoded replica arrays for this Metadata version."""
-        layout = layout_of(version)
-        return self._regions.setdefault(layout, Regions(layout))
+        layout = metadata_layout(version)
+        return self._regions.setdefault(layout, ReplicaArrayCache(layout))
 
 
 class _ResponseDiff:
     """One pass over a full Metadata response that compares each topic with the cache and decodes the changed ones."""
 
     def __init__(
-        self, raw: RawMetadata, cache: _TopicCache, regions: Regions, on_part: OnPart | None
+        self, raw: RawMetadata, cache: _TopicCache, regions: ReplicaArrayCache, on_part: OnPart | None
     ) -> None:
-        layout = layout_of(raw.version)
+        layout = metadata_layout(raw.version)
         self._on_part: Final = on_part
         self._published = 0
         """The number of topic states already passed to `on_part`."""
         self._data: Final = raw.data
         self._layout: Final = layout
-        self._pace: Final = StepPace()
+        self._pace: Final = StepTimer()
         self._reader: Final = TopicReader(raw.data, layout, regions, self._pace)
         self._old: Final = cache
         self._is_comparable: Final = cache.layout is layout
@@ -138,7 +138,7 @@ class _ResponseDiff:
         self._index: dict[bytes, int] | None = None
         self._expected = 0
         """The index of the cached topic that probably comes next."""
-        self._troubles: dict[bytes, TopicProblem] = {}
+        self._troubles: dict[bytes, TopicErrors] = {}
         self._order: Final[list[bytes]] = []
         self._changed: Final[set[bytes]] = set()
 
@@ -213,7 +213,7 @@ class _ResponseDiff:
 
     def _read_topic_fast(self, position: int) -> int | None:
         """Read one topic without yielding, and return the position after it, or None if it needs the slow path."""
-        head = topic_head(self._data, position, self._layout)
+        head = read_topic_head(self._data, position, self._layout)
         topics, slot = self._old.topics, self._expected
         if slot >= len(topics) or self._cached_topic_name(topics[slot]) != head.name:
             if topics and self._index is None:
@@ -239,7 +239,7 @@ class _ResponseDiff:
             end = self._read_topic_fast(position)
             if end is not None:
                 return end
-        head = topic_head(self._data, position, self._layout)
+        head = read_topic_head(self._data, position, self._layout)
         end = yield from self._reader.read_mixed(head)
         self._record_changed(head.name, position, end)
         return end
@@ -264,7 +264,7 @@ class _ResponseDiff:
     def _cached_topic_name(self, topic: bytes) -> bytes:
         """Return the name in a cached topic's wire bytes."""
         assert self._old.layout is not None
-        return topic_head(topic, 0, self._old.layout).name
+        return read_topic_head(topic, 0, self._old.layout).name
 
     def _find_removed(self) -> Steps[list[bytes]]:
         """Incrementally collect the names of the cached topics that this response does not contain."""
@@ -278,7 +278,7 @@ class _ResponseDiff:
                 self._pace.restart()
         return removed
 
-    def _merge_topic_errors(self, removed: list[bytes]) -> dict[bytes, TopicProblem]:
+    def _merge_topic_errors(self, removed: list[bytes]) -> dict[bytes, TopicErrors]:
         """Return this response's topic errors together with the cached errors of unchanged topics."""
         troubles = dict(self._old.troubles)
         for name in (*self._changed, *removed) if troubles else ():
@@ -288,9 +288,9 @@ class _ResponseDiff:
 
 def _invalidate_topics(cache: _TopicCache, invalidated: set[bytes]) -> Steps[None]:
     """Incrementally alter the cached bytes of these topics, so that they match no response."""
-    layout, pace = cache.layout, StepPace()
+    layout, pace = cache.layout, StepTimer()
     for slot, topic in enumerate(cache.topics):
-        if layout is not None and topic_head(topic, 0, layout).name in invalidated:
+        if layout is not None and read_topic_head(topic, 0, layout).name in invalidated:
             cache.topics[slot] = _INVALIDATED + topic[len(_INVALIDATED) :]
         if not slot % _UNCHANGED_PER_STEP and pace.is_over():
             yield
@@ -306,26 +306,26 @@ def _check_broker_started(header: MetadataHeader, *, has_topics: bool) -> None:
         raise NoResponseError("the broker is still starting")
 
 
-def topics_part(raw: RawMetadata) -> bytes:
+def strip_metadata_header(raw: RawMetadata) -> bytes:
     """Return the response's bytes from the topics on.
 
     The header is unstable, because in KRaft mode each response names a different broker as the controller.
     """
-    layout = layout_of(raw.version)
+    layout = metadata_layout(raw.version)
     with decoding("Metadata"):
         wire = WireReader(raw.data, is_flexible=layout.is_flexible)
         read_header(wire, layout)
         return raw.data[wire.position :]
 
 
-def _decode_named(raw: RawMetadata, regions: Regions) -> Steps[NamedMetadata]:
+def _decode_named(raw: RawMetadata, regions: ReplicaArrayCache) -> Steps[NamedMetadata]:
     """Incrementally decode a Metadata response for specific topics."""
-    layout, pace = layout_of(raw.version), StepPace()
+    layout, pace = metadata_layout(raw.version), StepTimer()
     wire = WireReader(raw.data, is_flexible=layout.is_flexible)
     header = read_header(wire, layout)
     reader = TopicReader(raw.data, layout, regions, pace)
     for _ in range(wire.array_length(item_bytes=7)):
-        head = topic_head(raw.data, wire.position, layout)
+        head = read_topic_head(raw.data, wire.position, layout)
         end = reader.read_uniform(head)
         wire.position = end if end is not None else (yield from reader.read_mixed(head))
         if reader.is_full:
@@ -333,12 +333,12 @@ def _decode_named(raw: RawMetadata, regions: Regions) -> Steps[NamedMetadata]:
     yield from reader.flush()
     header = read_trailer(wire, layout, header)
     _check_broker_started(header, has_topics=bool(reader.states or not reader.troubles))
-    decoded = {name: operations_of(bits) for name, bits in reader.operations.items()}
+    decoded = {name: decode_authorized_operations(bits) for name, bits in reader.operations.items()}
     operations = {name: allowed for name, allowed in decoded.items() if allowed is not None}
     return NamedMetadata(header, reader.states, *_summarize_errors(reader.troubles), operations)
 
 
-def _summarize_errors(problems: Mapping[bytes, TopicProblem]) -> tuple[dict[str, int], dict[int, int]]:
+def _summarize_errors(problems: Mapping[bytes, TopicErrors]) -> tuple[dict[str, int], dict[int, int]]:
     """Return the error code of each failed topic, and the number of partitions with each error code."""
     partition_errors: Counter[int] = Counter()
     for problem in problems.values():

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui.adapters.client.protocol.authorized_operations import AclOperation, operations_of
-from ktui.adapters.client.protocol.error_codes import check
+from ktui.adapters.client.protocol.authorized_operations import AclOperation, decode_authorized_operations
+from ktui.adapters.client.protocol.error_codes import raise_for_code
 from ktui.adapters.client.protocol.primitive_types import WireReader
-from ktui.adapters.client.requests.metadata.layout import Layout
+from ktui.adapters.client.requests.metadata.layout import MetadataLayout
 from ktui.frozen import frozen
 
 
@@ -34,7 +34,7 @@ class MetadataHeader:
     """The principal's authorized operations on the cluster, if requested (versions 8 to 10)."""
 
 
-def read_header(wire: WireReader, layout: Layout) -> MetadataHeader:
+def read_header(wire: WireReader, layout: MetadataLayout) -> MetadataHeader:
     """Read the fields that precede the topics in a Metadata response."""
     throttle_ms = wire.int32() if layout.has_throttle else 0
     brokers = []
@@ -49,12 +49,12 @@ def read_header(wire: WireReader, layout: Layout) -> MetadataHeader:
     )
 
 
-def read_trailer(wire: WireReader, layout: Layout, header: MetadataHeader) -> MetadataHeader:
+def read_trailer(wire: WireReader, layout: MetadataLayout, header: MetadataHeader) -> MetadataHeader:
     """Read the fields after the topics, and return the completed header. Raises RequestError for a top-level error."""
     if layout.has_cluster_operations:
-        header = replace(header, cluster_operations=operations_of(wire.int32()))
+        header = replace(header, cluster_operations=decode_authorized_operations(wire.int32()))
     code = wire.int16() if layout.has_error else 0
     wire.tags()
     wire.end()
-    check(code)
+    raise_for_code(code)
     return header

@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.protocol.authorized_operations import NOT_TOLD
-from ktui.adapters.client.protocol.primitive_types import after_tags, uvarint
+from ktui.adapters.client.protocol.authorized_operations import OPERATIONS_OMITTED
+from ktui.adapters.client.protocol.primitive_types import skip_tagged_fields, uvarint
 from ktui.frozen import frozen
 
 LOWEST: Final = 1
@@ -27,7 +27,7 @@ _UNPACKED_AT_ONCE: Final = 256
 
 
 @frozen
-class Layout:
+class MetadataLayout:
     """The fields and sizes of one version of the Metadata response."""
 
     version: int
@@ -52,14 +52,14 @@ class Layout:
 
 
 @lru_cache(maxsize=16)
-def layout_of(version: int) -> Layout:
+def metadata_layout(version: int) -> MetadataLayout:
     """Return the layout of a Metadata version. Raises ValueError if the version is unsupported."""
     if not LOWEST <= version <= HIGHEST:
         raise ValueError(f"unsupported Metadata version {version}")
     is_flexible = version >= 9
     partition_head = 14 if version >= 7 else 10
     array_count = 3 if version >= 5 else 2
-    return Layout(
+    return MetadataLayout(
         version=version,
         is_flexible=is_flexible,
         has_cluster_id=version >= 2,
@@ -73,7 +73,8 @@ def layout_of(version: int) -> Layout:
         partition_head=partition_head,
         array_count=array_count,
         least_partition=partition_head + (array_count + 1 if is_flexible else 4 * array_count),
-        plain_end=(_INT32.pack(NOT_TOLD) if version >= 8 else b"") + (b"\0" if is_flexible else b""),
+        plain_end=(_INT32.pack(OPERATIONS_OMITTED) if version >= 8 else b"")
+        + (b"\0" if is_flexible else b""),
     )
 
 
@@ -89,7 +90,7 @@ class TopicHead(NamedTuple):
     """Where the first partition starts."""
 
 
-def topic_head(data: bytes, position: int, layout: Layout) -> TopicHead:
+def read_topic_head(data: bytes, position: int, layout: MetadataLayout) -> TopicHead:
     """Read the fields of the topic at this position, up to its partitions.
 
     Raises ValueError if the declared number of partitions cannot fit in the remaining data.
@@ -125,7 +126,7 @@ def topic_head(data: bytes, position: int, layout: Layout) -> TopicHead:
     return TopicHead(error, name, topic_id, is_internal != 0, count, first)
 
 
-def _read_legacy_head(data: bytes, position: int, layout: Layout) -> TopicHead:
+def _read_legacy_head(data: bytes, position: int, layout: MetadataLayout) -> TopicHead:
     """Read a topic's fields before its partitions, in a non-flexible version."""
     error, length = _LEGACY_HEAD.unpack_from(data, position)
     if length < 0:
@@ -139,7 +140,7 @@ def _read_legacy_head(data: bytes, position: int, layout: Layout) -> TopicHead:
     return TopicHead(error, data[start:end], None, data[end] != 0, count, end + 5)
 
 
-def topic_end(data: bytes, position: int, layout: Layout) -> tuple[int | None, int]:
+def read_topic_end(data: bytes, position: int, layout: MetadataLayout) -> tuple[int | None, int]:
     """Read the fields after a topic's partitions, and return its authorized operations, if any, and its end."""
     plain = layout.plain_end
     if data[position : position + len(plain)] == plain:
@@ -149,7 +150,7 @@ def topic_end(data: bytes, position: int, layout: Layout) -> tuple[int | None, i
         (operations,) = _INT32.unpack_from(data, position)
         position += 4
     if layout.is_flexible:
-        position = position + 1 if not data[position] else after_tags(data, position)
+        position = position + 1 if not data[position] else skip_tagged_fields(data, position)
     if position > len(data):
         raise ValueError("a topic is truncated")
     return operations, position
@@ -165,7 +166,7 @@ class PartitionsShape:
 
     __slots__ = ("_expected", "_fixed", "_fixed_offsets", "_forms", "_region", "arrays", "is_loose", "stride")
 
-    def __init__(self, layout: Layout, sizes: tuple[int, ...], *, is_loose: bool = False) -> None:
+    def __init__(self, layout: MetadataLayout, sizes: tuple[int, ...], *, is_loose: bool = False) -> None:
         head = position = layout.partition_head
         fixed = [(0, 0), (1, 0)]
         arrays: list[tuple[int, int]] = []
@@ -218,12 +219,14 @@ class PartitionsShape:
 
 
 @lru_cache(maxsize=4096)
-def _cached_shape(layout: Layout, sizes: tuple[int, ...], *, is_loose: bool) -> PartitionsShape:
+def _cached_shape(layout: MetadataLayout, sizes: tuple[int, ...], *, is_loose: bool) -> PartitionsShape:
     """Return the shared `PartitionsShape` for these array sizes."""
     return PartitionsShape(layout, sizes, is_loose=is_loose)
 
 
-def shape_at(data: bytes, position: int, layout: Layout, *, is_loose: bool = False) -> PartitionsShape | None:
+def shape_at(
+    data: bytes, position: int, layout: MetadataLayout, *, is_loose: bool = False
+) -> PartitionsShape | None:
     """Return the shape of the partition at this position, or None if an array count does not fit in one byte."""
     position += layout.partition_head
     sizes = []

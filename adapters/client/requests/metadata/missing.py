@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
-from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, in_steps
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 
 
@@ -22,14 +22,14 @@ class MissingNames:
     hidden: list[str] = field(default_factory=list)
 
 
-async def missing_names(link: Link, names: Sequence[str]) -> MissingNames:
+async def classify_missing_topics(link: Link, names: Sequence[str]) -> MissingNames:
     """Request these topics by name to learn which were deleted and which are hidden by ACLs.
 
     If the principal may describe no topic, deleted topics also appear as hidden.
     """
     missing = MissingNames()
     raw = await fetch_metadata(link, names)
-    for name, code in (await in_steps(MetadataDecoder().decode_named(raw))).topic_errors.items():
+    for name, code in (await run_steps(MetadataDecoder().decode_named(raw))).topic_errors.items():
         if code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
             missing.gone.append(name)
         elif code == ErrorCode.TOPIC_AUTHORIZATION_FAILED:

@@ -8,10 +8,10 @@ from typing import Final
 
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
-from ktui.adapters.client.protocol.error_codes import refusal
+from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
-from ktui.adapters.client.requests.metadata.layout import HIGHEST, LOWEST, layout_of
-from ktui.adapters.common.errors import NotSupported
+from ktui.adapters.client.requests.metadata.layout import HIGHEST, LOWEST, metadata_layout
+from ktui.adapters.common.errors import NotSupportedError
 from ktui.frozen import frozen
 
 API_KEY: Final = 3
@@ -35,29 +35,29 @@ async def fetch_metadata(
     """Request metadata for these topics, for all topics if None, or only for the brokers if empty."""
     offered = (await link.versions()).get(API_KEY)
     if offered is None:
-        raise refusal(ErrorCode.MISMATCHED_ENDPOINT_TYPE, "the node is a controller, not a broker")
+        raise error_for_code(ErrorCode.MISMATCHED_ENDPOINT_TYPE, "the node is a controller, not a broker")
     version = min(HIGHEST, offered.highest)
     if version < max(LOWEST, offered.lowest):
-        raise NotSupported(
+        raise NotSupportedError(
             f"Metadata: the broker supports versions {offered.lowest} to {offered.highest}, but ktui requires "
             f"{LOWEST} to {HIGHEST}"
         )
     body = encode_metadata(version, topics, include_operations=include_operations)
-    is_flexible = layout_of(version).is_flexible
+    is_flexible = metadata_layout(version).is_flexible
     return RawMetadata(version, await link.request(API_KEY, version, body, is_flexible=is_flexible))
 
 
 def encode_metadata(version: int, topics: Sequence[str] | None, *, include_operations: bool = False) -> bytes:
     """Encode the body of a Metadata request.
 
-    Raises NotSupported for named topics below version 4, where the broker might auto-create them.
+    Raises NotSupportedError for named topics below version 4, where the broker might auto-create them.
     """
     if topics and version < _FIRST_WITHOUT_AUTO_CREATE:
-        raise NotSupported(
+        raise NotSupportedError(
             f"requesting metadata by topic name requires Metadata version {_FIRST_WITHOUT_AUTO_CREATE}, because older "
             "versions may create the topic"
         )
-    layout = layout_of(version)
+    layout = metadata_layout(version)
     parts = [_encode_array_length(None if topics is None else len(topics), is_flexible=layout.is_flexible)]
     for name in topics or ():
         text = name.encode()

@@ -11,17 +11,17 @@ from operator import itemgetter
 from typing import Final
 
 from ktui.adapters.client.protocol.primitive_types import uvarint
-from ktui.adapters.client.requests.metadata.layout import Layout, PartitionsShape
-from ktui.adapters.cluster.events import Standing
-from ktui.adapters.cluster.partitions import NOT_LOADED, Column, pack
+from ktui.adapters.client.requests.metadata.layout import MetadataLayout, PartitionsShape
+from ktui.adapters.cluster.events import HealthHint
+from ktui.adapters.cluster.partitions import NOT_LOADED, Column, pack_table
 from ktui.adapters.cluster.replica_sets import (
-    EMPTY,
-    NOBODY,
-    all_preferred,
-    number_of,
-    numbers_in,
-    preferred_of,
-    replicas_of,
+    EMPTY_REPLICA_SET,
+    NO_PREFERRED_LEADER,
+    intern_replica_column,
+    intern_replicas,
+    lookup_replicas,
+    preferred_leader_column,
+    preferred_leader_id,
 )
 from ktui.aliases import method_aliases
 
@@ -36,7 +36,7 @@ _MINUS_ONE: Final = array("i", [-1]).tobytes()
 _UNDER_REPLICATED: Final = -4
 """The marker that replaces the expected leader if the ISR is smaller than the replica set."""
 _UNDER_REPLICATED_BYTES: Final = array("i", [_UNDER_REPLICATED]).tobytes()
-_NOBODY_BYTES: Final = array("i", [NOBODY]).tobytes()
+_NOBODY_BYTES: Final = array("i", [NO_PREFERRED_LEADER]).tobytes()
 _SETS: Final = 3
 """The number of replica sets per partition: replicas, ISR and offline replicas."""
 _NUMBERS: Final = struct.Struct("=iiii")
@@ -46,14 +46,14 @@ _UNKNOWN: Final = {Column.LEADER: NOT_LOADED, Column.LEADER_EPOCH: NOT_LOADED, C
 
 
 @method_aliases(are_whole="are_valid")
-class Regions(dict[bytes, bytes]):
+class ReplicaArrayCache(dict[bytes, bytes]):
     """A cache from a partition's raw replica arrays to its replica set numbers and expected leader, as native int32.
 
     The expected leader is the first replica. It is `_UNDER_REPLICATED` if the ISR is short, and NOBODY if the
     leader alone cannot show that the partition is healthy.
     """
 
-    def __init__(self, layout: Layout) -> None:
+    def __init__(self, layout: MetadataLayout) -> None:
         super().__init__()
         self._layout = layout
 
@@ -87,7 +87,7 @@ class Regions(dict[bytes, bytes]):
 
     def _decode(self, region: bytes) -> tuple[bytes, int]:
         """Return a region's packed replica set numbers and expected leader, and the position where its arrays end."""
-        position, numbers = 0, [EMPTY, EMPTY, EMPTY]
+        position, numbers = 0, [EMPTY_REPLICA_SET, EMPTY_REPLICA_SET, EMPTY_REPLICA_SET]
         for set_index in range(self._layout.array_count):
             if self._layout.is_flexible:
                 count, position = uvarint(region, position)
@@ -96,13 +96,17 @@ class Regions(dict[bytes, bytes]):
                 (count,) = _INT32.unpack_from(region, position)
                 position += WIDTH
             if count:
-                numbers[set_index] = number_of(struct.unpack_from(f">{count}i", region, position))
+                numbers[set_index] = intern_replicas(struct.unpack_from(f">{count}i", region, position))
                 position += WIDTH * count
         replicas, isr, offline = numbers
-        if len(replicas_of(isr)) < len(replicas_of(replicas)):
+        if len(lookup_replicas(isr)) < len(lookup_replicas(replicas)):
             expected = _UNDER_REPLICATED
         else:
-            expected = preferred_of(replicas) if replicas == isr and offline == EMPTY else NOBODY
+            expected = (
+                preferred_leader_id(replicas)
+                if replicas == isr and offline == EMPTY_REPLICA_SET
+                else NO_PREFERRED_LEADER
+            )
         return _NUMBERS.pack(*numbers, expected), position
 
     def columns(self, regions: Iterable[bytes]) -> list[bytes]:
@@ -111,12 +115,12 @@ class Regions(dict[bytes, bytes]):
         return [numbers[column :: _SETS + 1].tobytes() for column in range(_SETS + 1)]
 
 
-class Columns:
+class PartitionColumns:
     """Native int32 columns that accumulate the partitions of consecutive topics."""
 
     __slots__ = ("_columns", "_layout", "_regions")
 
-    def __init__(self, layout: Layout, regions: Regions) -> None:
+    def __init__(self, layout: MetadataLayout, regions: ReplicaArrayCache) -> None:
         self._layout: Final = layout
         self._regions: Final = regions
         self._columns: list[bytes] = []
@@ -140,7 +144,7 @@ class Columns:
         ]
         self._columns = [*map(bytes.__add__, self._columns, added)] if self._columns else added
 
-    def table(self, first: int, partitions: int) -> tuple[bytes, Standing | None]:
+    def table(self, first: int, partitions: int) -> tuple[bytes, HealthHint | None]:
         """Return the table of the topic whose partitions start at row `first`, and its health if that is obvious.
 
         Raises ValueError for invalid partition indexes.
@@ -149,19 +153,19 @@ class Columns:
         expected, indexes, *parts = [column[start:end] for column in self._columns]
         standing = None
         if expected == parts[0]:
-            standing = Standing.WELL
+            standing = HealthHint.WELL
         elif _UNDER_REPLICATED_BYTES in expected or _MINUS_ONE in parts[0]:
-            standing = Standing.SHORT
+            standing = HealthHint.SHORT
         if indexes == ascending(partitions):
             return b"".join(parts), standing
-        return in_order(indexes, [ints(part) for part in parts]), standing
+        return sorted_table(indexes, [int32_array(part) for part in parts]), standing
 
 
 def _replica_set_columns(block: bytes, shape: PartitionsShape) -> list[bytes] | None:
-    """Compute the result of `Regions.columns` from whole columns, or return None if each row needs a lookup."""
+    """Compute the result of `ReplicaArrayCache.columns` from whole columns, or return None if each row needs a lookup."""
     if shape.is_loose:
         return None
-    columns = [numbers_in(block, offset, shape.stride, size) for offset, size in shape.arrays]
+    columns = [intern_replica_column(block, offset, shape.stride, size) for offset, size in shape.arrays]
     sets = [column for column in columns if column is not None]
     if len(sets) < len(columns):
         return None
@@ -172,7 +176,7 @@ def _replica_set_columns(block: bytes, shape: PartitionsShape) -> list[bytes] | 
     elif offline and offline[0][1]:
         expected = _NOBODY_BYTES * rows
     else:
-        expected = all_preferred(memoryview(sets[0]).cast("i"))
+        expected = preferred_leader_column(memoryview(sets[0]).cast("i"))
     return [*sets, *[bytes(WIDTH * rows)] * (_SETS - len(sets)), expected]
 
 
@@ -185,15 +189,15 @@ def big_endian_column(block: bytes, offset: int, stride: int) -> bytes:
     return bytes(native)
 
 
-def in_order(indexes: bytes, columns: Sequence[array[int]]) -> bytes:
+def sorted_table(indexes: bytes, columns: Sequence[array[int]]) -> bytes:
     """Pack columns into a table ordered by partition index. Raises ValueError for a duplicate or invalid index."""
     if indexes == ascending(len(indexes) // WIDTH):
-        return pack(columns)
+        return pack_table(columns)
     is_small = len(indexes) <= WIDTH * _MAX_CACHED_PARTITIONS
     permutation = _cached_permutation(indexes) if is_small else _permutation(indexes)
     if permutation is not None:
-        return pack([array("i", permutation(column)) for column in columns])
-    return _table_with_gaps(ints(indexes).tolist(), columns)
+        return pack_table([array("i", permutation(column)) for column in columns])
+    return _table_with_gaps(int32_array(indexes).tolist(), columns)
 
 
 @lru_cache(maxsize=1024)
@@ -207,7 +211,7 @@ def _cached_permutation(indexes: bytes) -> itemgetter[tuple[int, ...]] | None:
 
 def _permutation(indexes: bytes) -> itemgetter[tuple[int, ...]] | None:
     """Return a getter that sorts a column by partition index, or None if an index is missing or duplicated."""
-    order = ints(indexes).tolist()
+    order = int32_array(indexes).tolist()
     positions = {index: position for position, index in enumerate(order)}
     if len(order) < 2 or len(positions) != len(order) or min(positions) or max(positions) != len(order) - 1:
         return None
@@ -221,14 +225,14 @@ def _table_with_gaps(order: Sequence[int], columns: Sequence[array[int]]) -> byt
     size = max(order) + 1
     filled = []
     for kind, column in zip(Column, columns, strict=True):
-        values = array("i", [_UNKNOWN.get(kind, EMPTY)]) * size
+        values = array("i", [_UNKNOWN.get(kind, EMPTY_REPLICA_SET)]) * size
         for index, value in zip(order, column, strict=True):
             values[index] = value
         filled.append(values)
-    return pack(filled)
+    return pack_table(filled)
 
 
-def ints(data: bytes) -> array[int]:
+def int32_array(data: bytes) -> array[int]:
     """Return the bytes as an array of native int32."""
     values = array("i")
     values.frombytes(data)

@@ -9,20 +9,25 @@ from collections.abc import Mapping
 from operator import itemgetter
 from typing import Final
 
-from ktui.adapters.client.protocol.authorized_operations import NOT_TOLD
+from ktui.adapters.client.protocol.authorized_operations import OPERATIONS_OMITTED
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.protocol.primitive_types import after_tags, uvarint
+from ktui.adapters.client.protocol.primitive_types import skip_tagged_fields, uvarint
 from ktui.adapters.client.requests.metadata.layout import (
-    Layout,
+    MetadataLayout,
     PartitionsShape,
     TopicHead,
+    read_topic_end,
     shape_at,
-    topic_end,
 )
-from ktui.adapters.client.requests.metadata.tables import Columns, Regions, in_order, ints
-from ktui.adapters.cluster.events import Standing, TopicState
+from ktui.adapters.client.requests.metadata.tables import (
+    PartitionColumns,
+    ReplicaArrayCache,
+    int32_array,
+    sorted_table,
+)
+from ktui.adapters.cluster.events import HealthHint, TopicState
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
-from ktui.adapters.common.steps import StepPace, Steps
+from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.frozen import frozen
 
 _PARTITIONS_PER_BATCH: Final = 4096
@@ -40,7 +45,7 @@ _CODE: Final = itemgetter(0)
 
 
 @frozen
-class TopicProblem:
+class TopicErrors:
     """The topic-level and partition-level error codes of one topic in a Metadata response."""
 
     topic_error: int
@@ -65,7 +70,9 @@ class TopicReader:
     length wait for `flush`, which converts many of them to columns at once.
     """
 
-    def __init__(self, data: bytes, layout: Layout, regions: Regions, pace: StepPace) -> None:
+    def __init__(
+        self, data: bytes, layout: MetadataLayout, regions: ReplicaArrayCache, pace: StepTimer
+    ) -> None:
         self._data: Final = data
         self._layout: Final = layout
         self._regions: Final = regions
@@ -75,7 +82,7 @@ class TopicReader:
         self._batches: dict[PartitionsShape, _Batch] = {}
         self._waiting = 0
         self.states: Final[list[TopicState]] = []
-        self.troubles: Final[dict[bytes, TopicProblem]] = {}
+        self.troubles: Final[dict[bytes, TopicErrors]] = {}
         self.operations: Final[dict[str, int]] = {}
 
     @property
@@ -127,19 +134,19 @@ class TopicReader:
 
     def read_mixed(self, head: TopicHead) -> Steps[int]:
         """Incrementally read a topic one partition at a time, and return its end position."""
-        mixed: Mixed = yield from mixed_partitions(self._data, head, self._layout, self._pace)
+        mixed: MixedPartitions = yield from read_mixed_partitions(self._data, head, self._layout, self._pace)
         if head.error:
-            self.troubles[head.name] = TopicProblem(head.error, {})
+            self.troubles[head.name] = TopicErrors(head.error, {})
         else:
             if mixed.errors:
-                self.troubles[head.name] = TopicProblem(0, mixed.errors)
+                self.troubles[head.name] = TopicErrors(0, mixed.errors)
             self._add_state(head, mixed.table(self._regions))
         return self._read_end(head, mixed.end)
 
     def flush(self) -> Steps[None]:
         """Incrementally convert the queued topics and append them to `states`."""
         for shape, batch in self._batches.items():
-            columns = Columns(self._layout, self._regions)
+            columns = PartitionColumns(self._layout, self._regions)
             block, piece = b"".join(batch.blocks), _PARTITIONS_PER_BATCH * shape.stride
             for start in range(0, len(block), piece):
                 columns.add(block[start : start + piece], shape)
@@ -156,22 +163,22 @@ class TopicReader:
         self._batches = {}
         self._waiting = 0
 
-    def _add_state(self, head: TopicHead, table: bytes, standing: Standing | None = None) -> None:
+    def _add_state(self, head: TopicHead, table: bytes, standing: HealthHint | None = None) -> None:
         """Append the state of a decoded topic to `states`."""
         state = TopicState(head.name.decode(), head.id, head.is_internal, table, standing=standing)
         self.states.append(state)
 
     def _read_end(self, head: TopicHead, position: int) -> int:
         """Read the fields after a topic's partitions, store its authorized operations, and return its end position."""
-        operations, end = topic_end(self._data, position, self._layout)
-        if operations is not None and operations != NOT_TOLD:
+        operations, end = read_topic_end(self._data, position, self._layout)
+        if operations is not None and operations != OPERATIONS_OMITTED:
             self.operations[head.name.decode()] = operations
         return end
 
 
 # The slow path reads partitions one by one, so they may have errors, ISRs of different sizes, and any order.
 @frozen
-class Mixed:
+class MixedPartitions:
     """The raw partitions of one topic, read one by one because they do not share a shape."""
 
     heads: list[tuple[int, ...]]
@@ -182,7 +189,7 @@ class Mixed:
     """The number of partitions by error code, except LEADER_NOT_AVAILABLE."""
     end: int
 
-    def table(self, numbers: Regions) -> bytes:
+    def table(self, numbers: ReplicaArrayCache) -> bytes:
         """Build the topic's partition table. Raises ValueError for invalid partition indexes."""
         if not self.heads:
             return b""
@@ -194,10 +201,10 @@ class Mixed:
         columns = [
             array("i", leaders),
             array("i", epochs[0]) if epochs else unknown,
-            *map(ints, sets),
+            *map(int32_array, sets),
             unknown,
         ]
-        return in_order(array("i", indexes).tobytes(), columns)
+        return sorted_table(array("i", indexes).tobytes(), columns)
 
 
 def _leader_or_unknown(code: int, leader: int) -> int:
@@ -206,7 +213,9 @@ def _leader_or_unknown(code: int, leader: int) -> int:
     return leader if is_reported else NOT_LOADED
 
 
-def mixed_partitions(data: bytes, head: TopicHead, layout: Layout, pace: StepPace) -> Steps[Mixed]:
+def read_mixed_partitions(
+    data: bytes, head: TopicHead, layout: MetadataLayout, pace: StepTimer
+) -> Steps[MixedPartitions]:
     """Incrementally read the partitions of a topic one by one."""
     heads: list[tuple[int, ...]] = []
     regions: list[bytes] = []
@@ -226,7 +235,7 @@ def mixed_partitions(data: bytes, head: TopicHead, layout: Layout, pace: StepPac
     codes = Counter(map(_CODE, heads))
     codes.pop(ErrorCode.NONE, None)
     codes.pop(ErrorCode.LEADER_NOT_AVAILABLE, None)
-    return Mixed(heads, regions, dict(codes), position)
+    return MixedPartitions(heads, regions, dict(codes), position)
 
 
 def _read_flexible(
@@ -250,7 +259,7 @@ def _read_flexible(
             position = end + 1
         else:
             end = _skip_replica_arrays(data, start)
-            position = after_tags(data, end)
+            position = skip_tagged_fields(data, end)
         regions.append(data[start:end])
     return position
 
@@ -271,7 +280,7 @@ def _read_legacy(
     partitions: int,
     heads: list[tuple[int, ...]],
     regions: list[bytes],
-    layout: Layout,
+    layout: MetadataLayout,
 ) -> int:
     """Append the partitions of a non-flexible version to `heads` and `regions`, and return the position after them."""
     form = _HEAD if layout.has_epoch else _HEAD_WITHOUT_EPOCH

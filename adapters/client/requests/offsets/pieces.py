@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from ktui.adapters.client.requests.offsets.wire import OffsetsEntry
 
 
-def in_pieces(parts: Mapping[str, Sequence[int]], most: int) -> Iterator[list[OffsetsEntry]]:
+def chunk_partitions(parts: Mapping[str, Sequence[int]], most: int) -> Iterator[list[OffsetsEntry]]:
     """Yield the partitions in order, grouped by topic, in chunks of at most `most` partitions."""
     chunk: list[OffsetsEntry] = []
     remaining = most

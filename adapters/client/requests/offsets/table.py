@@ -8,9 +8,9 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.protocol.primitive_types import WireReader, after_tags, decoding, uvarint
-from ktui.adapters.client.requests.offsets.wire import form_of
-from ktui.adapters.common.steps import StepPace, Steps
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, skip_tagged_fields, uvarint
+from ktui.adapters.client.requests.offsets.wire import offsets_format
+from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.frozen import frozen
 
 _INT16: Final = struct.Struct(">h")
@@ -18,7 +18,7 @@ _INT32: Final = struct.Struct(">i")
 
 
 @frozen(eq=False)
-class Rows:
+class OffsetRows:
     """The columns of a ListOffsets response other than the offsets. The object is reused while they stay the same."""
 
     topics: tuple[tuple[str, int, int], ...]
@@ -33,13 +33,13 @@ class Rows:
 class EndOffsets(NamedTuple):
     """One decoded ListOffsets response, with a row for each partition."""
 
-    rows: Rows
+    rows: OffsetRows
     offsets: Sequence[int]
     """The offset of the next record in each row. It is meaningless in a row with an error."""
     throttle_ms: int
 
 
-class Decoded(NamedTuple):
+class DecodedOffsets(NamedTuple):
     """A decoded ListOffsets response, with the byte positions of its entries."""
 
     answer: EndOffsets
@@ -49,7 +49,7 @@ class Decoded(NamedTuple):
     """Whether any entry has tagged fields, so that the entries differ in width."""
 
 
-def decode(version: int, data: bytes) -> Steps[Decoded]:
+def decode(version: int, data: bytes) -> Steps[DecodedOffsets]:
     """Incrementally decode any ListOffsets response. Raises ProtocolError."""
     table = _TableBuilder(version, data)
     is_plain = yield from table.read_plain()
@@ -65,7 +65,7 @@ class _TableBuilder:
     """A parser that collects the values of all ListOffsets entries and the topics that they belong to."""
 
     def __init__(self, version: int, data: bytes) -> None:
-        self._form = form_of(version)
+        self._form = offsets_format(version)
         self._data = data
         self._topics: list[tuple[str, int, int]] = []
         self._starts = array("q")
@@ -88,7 +88,7 @@ class _TableBuilder:
 
     def _read_plain_topics(self) -> Steps[int]:
         """Incrementally unpack all topics as fixed-width entries, and return the position after them."""
-        data, form, pace = self._data, self._form, StepPace()
+        data, form, pace = self._data, self._form, StepTimer()
         wire = WireReader(data, is_flexible=form.is_flexible)
         self._throttle_ms = wire.int32() if form.has_throttle else 0
         topics, at, row = wire.array_length(item_bytes=3), wire.position, 0
@@ -115,7 +115,7 @@ class _TableBuilder:
     def read_tagged(self) -> Steps[None]:
         """Incrementally read the response entry by entry, skipping tagged fields."""
         wire = WireReader(self._data, is_flexible=self._form.is_flexible)
-        pace, entry_format, row = StepPace(), _rows_struct(self._form.version, 1), 0
+        pace, entry_format, row = StepTimer(), _rows_struct(self._form.version, 1), 0
         self._throttle_ms = wire.int32() if self._form.has_throttle else 0
         for _ in range(wire.array_length(item_bytes=3)):
             name = wire.string()
@@ -126,7 +126,7 @@ class _TableBuilder:
             for _ in range(count):
                 self._values += entry_format.unpack(wire.take(entry_format.size))
                 if self._form.is_flexible:
-                    wire.position = after_tags(wire.data, wire.position - 1)
+                    wire.position = skip_tagged_fields(wire.data, wire.position - 1)
             wire.tags()
             if pace.is_over():
                 yield
@@ -139,13 +139,13 @@ class _TableBuilder:
         """Return the values of one field across all entries."""
         return self._values[number :: len(self._form.fields)]
 
-    def result(self) -> Decoded:
+    def result(self) -> DecodedOffsets:
         """Return the collected values as a decoded response."""
         indexes, errors = array("i", self._column(0)), array("h", self._column(1))
         epochs = array("i", self._column(4) if self._form.has_epoch else [-1] * len(indexes))
-        rows = Rows(tuple(self._topics), indexes, epochs, errors)
+        rows = OffsetRows(tuple(self._topics), indexes, epochs, errors)
         response = EndOffsets(rows, array("q", self._column(3)), self._throttle_ms)
-        return Decoded(response, self._starts, self._has_tags)
+        return DecodedOffsets(response, self._starts, self._has_tags)
 
 
 def _read_flexible_head(data: bytes, at: int) -> tuple[str, int, int]:
@@ -172,4 +172,4 @@ def _read_legacy_head(data: bytes, at: int) -> tuple[str, int, int]:
 @lru_cache(maxsize=256)
 def _rows_struct(version: int, count: int) -> struct.Struct:
     """Return a struct that unpacks `count` consecutive partition entries."""
-    return struct.Struct(">" + form_of(version).fields * count)
+    return struct.Struct(">" + offsets_format(version).fields * count)

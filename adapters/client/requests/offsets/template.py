@@ -9,9 +9,9 @@ from __future__ import annotations
 import struct
 from collections.abc import Sequence
 
-from ktui.adapters.client.requests.offsets.table import Decoded, EndOffsets, Rows, decode
-from ktui.adapters.client.requests.offsets.wire import form_of
-from ktui.adapters.common.steps import StepPace, Steps
+from ktui.adapters.client.requests.offsets.table import DecodedOffsets, EndOffsets, OffsetRows, decode
+from ktui.adapters.client.requests.offsets.wire import offsets_format
+from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.aliases import method_aliases
 
 _THROTTLE_BYTES = 4
@@ -21,21 +21,21 @@ _BEFORE_OFFSET = 14
 
 
 @method_aliases(learn="from_response")
-class Template:
+class ResponseTemplate:
     """The byte pattern of a ListOffsets response, used to extract only the offsets from responses that match it."""
 
     __slots__ = ("_expected", "_mask", "_offsets", "rows")
 
-    def __init__(self, rows: Rows, expected: int, mask: int, offsets: struct.Struct) -> None:
+    def __init__(self, rows: OffsetRows, expected: int, mask: int, offsets: struct.Struct) -> None:
         self.rows = rows
         self._expected = expected
         self._mask = mask
         self._offsets = offsets
 
     @staticmethod
-    def from_response(version: int, data: bytes, decoded: Decoded) -> Steps[Template]:
+    def from_response(version: int, data: bytes, decoded: DecodedOffsets) -> Steps[ResponseTemplate]:
         """Incrementally build a template from a response whose entries all have the same width."""
-        form, pace = form_of(version), StepPace()
+        form, pace = offsets_format(version), StepTimer()
         after = form.width - _BEFORE_OFFSET - _OFFSET_BYTES
         entry_mask = b"\xff" * _BEFORE_OFFSET + bytes(_OFFSET_BYTES) + b"\xff" * after
         entry_format = f"{_BEFORE_OFFSET}xq{after}x" if after else f"{_BEFORE_OFFSET}xq"
@@ -54,7 +54,7 @@ class Template:
         offsets = struct.Struct("".join((*fields, f"{len(data) - at}x")))
         yield
         mask = int.from_bytes(mask_bytes, "little")
-        return Template(decoded.answer.rows, int.from_bytes(data, "little") & mask, mask, offsets)
+        return ResponseTemplate(decoded.answer.rows, int.from_bytes(data, "little") & mask, mask, offsets)
 
     def offsets(self, data: bytes) -> Sequence[int] | None:
         """Return the offset of each row, or None if the response differs from the template in more than its offsets."""
@@ -75,8 +75,8 @@ class RepeatedResponses:
 
     def __init__(self, version: int) -> None:
         self._version = version
-        self._template: Template | None = None
-        self._before: Rows | None = None
+        self._template: ResponseTemplate | None = None
+        self._before: OffsetRows | None = None
 
     def decode(self, data: bytes) -> Steps[EndOffsets]:
         """Incrementally decode a response, using the template if it matches. Raises ProtocolError.
@@ -94,12 +94,12 @@ class RepeatedResponses:
         if before is not None and _rows_equal(before, response.rows):
             yield
             if not decoded.has_tags:
-                self._template = yield from Template.from_response(self._version, data, decoded)
+                self._template = yield from ResponseTemplate.from_response(self._version, data, decoded)
             self._before = response.rows
         return response
 
 
-def _rows_equal(first: Rows, second: Rows) -> bool:
+def _rows_equal(first: OffsetRows, second: OffsetRows) -> bool:
     """Return whether two responses have the same topics, partitions, errors and leader epochs."""
     return (
         first.topics == second.topics
@@ -111,5 +111,5 @@ def _rows_equal(first: Rows, second: Rows) -> bool:
 
 def _throttle_ms(version: int, data: bytes) -> int:
     """Return the response's throttle time, or 0 if the version has none."""
-    value: int = struct.unpack_from(">i", data)[0] if form_of(version).has_throttle else 0
+    value: int = struct.unpack_from(">i", data)[0] if offsets_format(version).has_throttle else 0
     return value

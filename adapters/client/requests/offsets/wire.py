@@ -13,13 +13,13 @@ from typing import Final
 
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
-from ktui.adapters.common.errors import NotSupported
+from ktui.adapters.common.errors import NotSupportedError
 from ktui.frozen import frozen
 
 API_KEY: Final = 2
 LOWEST: Final = 1
 HIGHEST: Final = 11
-MOST_PARTITIONS: Final = 5_000
+MAX_PARTITIONS_PER_REQUEST: Final = 5_000
 _FIRST_WITH_THROTTLE: Final = 2
 _FIRST_WITH_EPOCH: Final = 4
 _FIRST_FLEXIBLE: Final = 6
@@ -68,18 +68,18 @@ class OffsetsFormat:
 
 
 @lru_cache(maxsize=16)
-def form_of(version: int) -> OffsetsFormat:
+def offsets_format(version: int) -> OffsetsFormat:
     """Return the cached response format for a ListOffsets version."""
     return OffsetsFormat(version)
 
 
 def version_for(offered: VersionRange | None) -> int:
-    """Return the highest ListOffsets version that the node and ktui support. Raises NotSupported if there is none."""
+    """Return the highest ListOffsets version that the node and ktui support. Raises NotSupportedError if there is none."""
     if offered is None:
-        raise NotSupported("the server does not support ListOffsets")
+        raise NotSupportedError("the server does not support ListOffsets")
     version = min(offered.highest, HIGHEST)
     if version < max(offered.lowest, LOWEST):
-        raise NotSupported(
+        raise NotSupportedError(
             f"ListOffsets: the server supports versions {offered.lowest} to {offered.highest}, but ktui "
             f"requires {LOWEST} to {HIGHEST}"
         )
@@ -88,7 +88,7 @@ def version_for(offered: VersionRange | None) -> int:
 
 def encode(version: int, entries: Iterable[OffsetsEntry], at: int = LATEST) -> bytes:
     """Encode the body of a ListOffsets request for the latest or earliest offsets of these partitions."""
-    is_flexible = form_of(version).is_flexible
+    is_flexible = offsets_format(version).is_flexible
     parts = [
         _encode_topic_name(name, is_flexible=is_flexible) + _encode_partitions(version, tuple(indexes), at)
         for name, indexes in entries
@@ -110,7 +110,7 @@ def _encode_topic_name(name: str, *, is_flexible: bool) -> bytes:
 @lru_cache(maxsize=256)
 def _encode_partitions(version: int, indexes: tuple[int, ...], at: int) -> bytes:
     """Encode the partitions of a topic entry. The result is cached, because many topics have the same indexes."""
-    is_flexible, count = form_of(version).is_flexible, len(indexes)
+    is_flexible, count = offsets_format(version).is_flexible, len(indexes)
     epoch = struct.pack(">i", _ANY_EPOCH) if version >= _FIRST_WITH_EPOCH else b""
     row = bytes(_INDEX_BYTES) + epoch + struct.pack(">q", at) + (b"\0" if is_flexible else b"")
     rows, numbers = bytearray(row * count), struct.pack(f">{count}i", *indexes)

@@ -10,8 +10,8 @@ from ktui.adapters.acls.questions import has_no_authorizer
 from ktui.adapters.acls.requests.acls import create_acls, delete_acls, describe_acls
 from ktui.adapters.acls.requests.client_quotas import describe_quotas
 from ktui.adapters.acls.requests.scram_users import (
-    credential_of,
     delete_credential,
+    derive_credential,
     describe_scram_users,
     set_credential,
 )
@@ -113,13 +113,13 @@ async def test_a_password_goes_out_salted() -> None:
     link = scripted(
         ALTER_SCRAM, 0, {"results": [{"user": "ann"}]}, {"results": [{"user": "ann", "error_code": 93}]}
     )
-    credential = credential_of(Secret("pencil"), "SCRAM-SHA-256", 4096)
+    credential = derive_credential(Secret("pencil"), "SCRAM-SHA-256", 4096)
     assert (await set_credential(link, "ann", credential)).code == 0
     assert (await delete_credential(link, "ann", "SCRAM-SHA-512")).code_name == "UNACCEPTABLE_CREDENTIAL"
     (one,) = link.sent[0].read().upsertions
     assert (one.name, one.mechanism, one.iterations) == ("ann", 1, 4096)
     assert one.salted_password == hashlib.pbkdf2_hmac("sha256", b"pencil", one.salt, 4096)
-    assert credential_of(Secret("pencil"), "SCRAM-SHA-256", 4096).salt != one.salt
+    assert derive_credential(Secret("pencil"), "SCRAM-SHA-256", 4096).salt != one.salt
     assert str(one.salted_password) not in repr(credential)
     (gone,) = link.sent[1].read().deletions
     assert (gone.name, gone.mechanism) == ("ann", 2)

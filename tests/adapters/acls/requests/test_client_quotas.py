@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.acls.requests.client_quotas import alter_quota, describe_quotas
-from ktui.adapters.common.errors import NotSupported
+from ktui.adapters.common.errors import NotSupportedError
 from tests.adapters.client.connections.scripted_link import scripted
 
 ALTER_QUOTAS, SCRAM = 49, 50
@@ -27,5 +27,5 @@ async def test_limits_are_set_and_taken_away(version: int) -> None:
 
 
 async def test_a_broker_without_quotas_for_clients_is_told_by_its_age() -> None:
-    with pytest.raises(NotSupported, match=r"requires Kafka 2\.6 or later"):
+    with pytest.raises(NotSupportedError, match=r"requires Kafka 2\.6 or later"):
         await describe_quotas(scripted(SCRAM, 0, {}))

@@ -15,10 +15,10 @@ import pytest
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.dead_letters.choice import SendBack
 from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.changes.registry import operation_of
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.common.errors import AuthorizationError, NothingToDo, RequestError
+from ktui.adapters.common.errors import AuthorizationError, NothingToDoError, RequestError
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dead_letters.journal import journal_path
 from tests.adapters.changes import little_letters
@@ -331,14 +331,14 @@ def test_a_resumed_run_keeps_the_partitioner_of_the_records_already_sent(stage: 
 def test_letters_sent_to_another_topic_can_be_resent_once(stage: Stage) -> None:
     fail(stage, 6)
     stage.send(to="payments")
-    with pytest.raises(NothingToDo, match=r"6 dead letters were already sent to payments.*--resend"):
+    with pytest.raises(NothingToDoError, match=r"6 dead letters were already sent to payments.*--resend"):
         stage.plan()
     first, second = stage.plan(resends=True, first=4), stage.plan(resends=True)
-    assert "--resend" in operation_of(first.change).command_args(first.change)
+    assert "--resend" in operation_for(first.change).command_args(first.change)
     for plan in (first, second):
         assert stage.apply(plan).is_done
     assert stage.seen == ALL
-    with pytest.raises(NothingToDo, match="6 dead letters were already sent to orders"):
+    with pytest.raises(NothingToDoError, match="6 dead letters were already sent to orders"):
         stage.plan(resends=True)
 
 
@@ -361,9 +361,11 @@ def test_a_format_1_journal_still_prevents_duplicates(stage: Stage) -> None:
     assert "3 dead letters were already sent (target topic not recorded)" in plan_text(stage, to="payments")
     stage.send()
     assert stage.seen == ALL[3:]
-    with pytest.raises(NothingToDo):
+    with pytest.raises(NothingToDoError):
         stage.plan()
-    with pytest.raises(NothingToDo, match="--resend also sends the 3 dead letters with no recorded target"):
+    with pytest.raises(
+        NothingToDoError, match="--resend also sends the 3 dead letters with no recorded target"
+    ):
         stage.plan(to="payments")
 
 

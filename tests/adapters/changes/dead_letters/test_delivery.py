@@ -12,7 +12,7 @@ import pytest
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.common.errors import NoResponseError, RequestError, UnknownOutcome
+from ktui.adapters.common.errors import NoResponseError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.dead_letters.test_send_back import ALL, Stage, stage
 from tests.adapters.changes.little_cluster import LittleCluster
 from tests.adapters.changes.little_letters import DLQ, NOW_MS
@@ -69,7 +69,7 @@ def test_a_partition_that_refuses_writes_causes_no_duplicates(stage: Stage, plai
 
 def test_only_the_unacknowledged_partition_has_an_unknown_outcome(stage: Stage) -> None:
     reject(stage, b"v1", ErrorCode.REQUEST_TIMED_OUT)
-    with pytest.raises(UnknownOutcome, match=r"Sent 1 of 6 .* \(1 record\)"):
+    with pytest.raises(UnknownOutcomeError, match=r"Sent 1 of 6 .* \(1 record\)"):
         stage.send(without_transactions=True)
     stage.little.rejects = lambda _: 0
     stage.send(without_transactions=True)

@@ -14,9 +14,9 @@ import pytest
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.dead_letters.choice import SendBack
 from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.plan import ChangeProgress, Outcome, OutcomeState, Plan
-from ktui.adapters.changes.registry import operation_of
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, OutcomeState
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -25,11 +25,11 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import (
     ConfigError,
-    ConnectionBroke,
+    ConnectionLostError,
     NoResponseError,
-    NothingToDo,
+    NothingToDoError,
     RequestError,
-    UnknownOutcome,
+    UnknownOutcomeError,
 )
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dead_letters.journal import Journal
@@ -53,8 +53,10 @@ class Stage:
     target: ConnectionConfig
 
     @property
-    def operator(self) -> Operator:
-        return Operator(self.little.admin, self.target, paths=Paths(self.folder / "audit", self.folder))
+    def operator(self) -> ChangeExecutor:
+        return ChangeExecutor(
+            self.little.admin, self.target, paths=ChangePaths(self.folder / "audit", self.folder)
+        )
 
     @property
     def seen(self) -> list[bytes]:
@@ -65,13 +67,13 @@ class Stage:
         (path,) = self.folder.glob("sent-back/*.jsonl")
         return path
 
-    def plan(self, **given: Any) -> Plan:
+    def plan(self, **given: Any) -> ChangePlan:
         return run_virtual(self.operator.plan(replace(SendBack(DLQ, rate=8, wait_s=0), **given)), self.patch)
 
-    def apply(self, plan: Plan, report: Any = None) -> Outcome:
+    def apply(self, plan: ChangePlan, report: Any = None) -> ChangeOutcome:
         return run_virtual(self.operator.apply(plan, typed="yes", report=report), self.patch)
 
-    def send(self, **given: Any) -> Outcome:
+    def send(self, **given: Any) -> ChangeOutcome:
         return self.apply(self.plan(**given))
 
     def break_off(self, api: ApiKey, *, has_effect: bool) -> None:
@@ -84,12 +86,12 @@ class Stage:
                 await own(api_key, *args, **named)
             is_gone[0] |= api_key == api
             if is_gone[0]:
-                raise ConnectionBroke("the network is gone")
+                raise ConnectionLostError("the network is gone")
             return await own(api_key, *args, **named)
 
         with self.patch.context() as patch:
             patch.setattr(link, "request", request)
-            with pytest.raises(UnknownOutcome, match=r"last batch \(2 records\) was stored"):
+            with pytest.raises(UnknownOutcomeError, match=r"last batch \(2 records\) was stored"):
                 self.apply(plan)
 
 
@@ -105,7 +107,7 @@ def test_one_first_then_the_rest_and_then_nothing(stage: Stage) -> None:
     assert "Not included: 1 dead letter was already sent to orders." in stage.plan().facts
     assert stage.send().is_done
     assert stage.seen == ALL
-    with pytest.raises(NothingToDo, match="6 dead letters were already sent to orders"):
+    with pytest.raises(NothingToDoError, match="6 dead letters were already sent to orders"):
         stage.plan()
 
 
@@ -462,7 +464,7 @@ def test_one_run_at_a_time(stage: Stage) -> None:
 def test_what_is_not_there_is_refused(stage: Stage, given: dict[str, Any], said: str) -> None:
     with pytest.raises(RequestError, match=said) as caught:
         stage.plan(**given)
-    assert not isinstance(caught.value, NothingToDo)
+    assert not isinstance(caught.value, NothingToDoError)
 
 
 @pytest.mark.parametrize(
@@ -472,4 +474,4 @@ def test_what_is_not_there_is_refused(stage: Stage, given: dict[str, Any], said:
 def test_values_that_cannot_be_used(given: dict[str, Any]) -> None:
     change = SendBack(DLQ, **given)
     with pytest.raises(ConfigError):
-        operation_of(change).check(change)
+        operation_for(change).check(change)

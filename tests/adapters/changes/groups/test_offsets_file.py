@@ -6,15 +6,15 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.groups.offsets_file import offsets_text, read_offsets
+from ktui.adapters.changes.groups.offsets_file import format_offsets_csv, read_offsets
 from ktui.adapters.common.errors import ConfigError
 
 OFFSETS = {("orders", 0): 5, ("orders", 10): 7, ("pay", 2): 0}
 
 
 def test_one_group_without_its_name_several_with() -> None:
-    assert offsets_text({"billing": OFFSETS}) == "orders,0,5\norders,10,7\npay,2,0\n"
-    assert offsets_text({"a,b": {("t", 1): 2}, "c": {("t", 0): 3}}) == '"a,b",t,1,2\nc,t,0,3\n'
+    assert format_offsets_csv({"billing": OFFSETS}) == "orders,0,5\norders,10,7\npay,2,0\n"
+    assert format_offsets_csv({"a,b": {("t", 1): 2}, "c": {("t", 0): 3}}) == '"a,b",t,1,2\nc,t,0,3\n'
 
 
 @pytest.mark.parametrize("groups", [("billing",), ("a,b", 'quoted "c"', "d;e"), ("report", "report ", " x")])
@@ -23,7 +23,7 @@ def test_what_was_written_is_read(tmp_path: Path, groups: tuple[str, ...]) -> No
     offsets = {
         group: {key: at + number for key, at in OFFSETS.items()} for number, group in enumerate(groups)
     }
-    file.write_text(offsets_text(offsets))
+    file.write_text(format_offsets_csv(offsets))
     assert read_offsets(file, groups) == offsets
 
 

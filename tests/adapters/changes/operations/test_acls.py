@@ -10,35 +10,35 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.acls.model import AclEntry
-from ktui.adapters.changes.acls.rule_fields import rule_words
+from ktui.adapters.changes.acls.rule_fields import acl_command_args
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.create_acls import CreateAcls
 from ktui.adapters.changes.operations.delete_acls import DeleteAcls
 from ktui.adapters.changes.plan import OutcomeState
-from ktui.adapters.changes.registry import BY_NAME
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
-    ConnectionBroke,
+    ConnectionLostError,
     RequestError,
-    UnknownOutcome,
+    UnknownOutcomeError,
 )
 from ktui.tui.cli.acls.commands import create
-from ktui.tui.cli.changes.change_command import values_given
+from ktui.tui.cli.changes.change_command import parse_field_values
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.little_groups import READ
 from tests.adapters.changes.operations.test_groups import Stage
 
 WRITE = replace(READ, operation="Write")
-CREATE = BY_NAME["create-acls"]
+CREATE = OPERATIONS_BY_NAME["create-acls"]
 DENY_ALL = AclEntry("User:*", "Group", "g", "prefixed", "All", "Deny", "10.0.0.1")
 
 
 def asked(words: str) -> tuple[AclEntry, ...]:
     """The rules that the shell makes of these options."""
     given = create.make_context("create", shlex.split(words)).params
-    change = CREATE.build_change(values_given(CREATE, given))
+    change = CREATE.build_change(parse_field_values(CREATE, given))
     CREATE.check(change)
     assert isinstance(change, CreateAcls)
     return change.entries
@@ -145,7 +145,7 @@ async def test_every_principal_gets_an_acl_for_every_host(stage: Stage, verb: st
 
 def test_commands_for_acls_that_differ_by_principal_name_no_other_acl() -> None:
     entries = [READ, WRITE, replace(READ, principal="User:bob"), replace(READ, host="10.0.0.1")]
-    named = [entry for words in rule_words(entries) for entry in asked(shlex.join(words))]
+    named = [entry for words in acl_command_args(entries) for entry in asked(shlex.join(words))]
     assert sorted(named) == sorted(entries)
 
 
@@ -313,16 +313,16 @@ async def test_no_right_and_no_authorizer(stage: Stage, change: Change, api: Api
 
 @EACH
 async def test_lost_answers(stage: Stage, change: Change, api: ApiKey) -> None:
-    stage.groups.breaks[api] = ConnectionBroke("it broke")
+    stage.groups.breaks[api] = ConnectionLostError("it broke")
     outcome = await stage.do(change)
     assert (outcome.state, outcome.notes != ()) == (OutcomeState.DONE, True)
 
 
 @EACH
 async def test_lost_and_not_to_be_found_out(stage: Stage, change: Change, api: ApiKey) -> None:
-    stage.groups.breaks[api] = ConnectionBroke("it broke")
+    stage.groups.breaks[api] = ConnectionLostError("it broke")
     stage.groups.takes_effect = False
-    with pytest.raises(UnknownOutcome, match="unknown whether"):
+    with pytest.raises(UnknownOutcomeError, match="unknown whether"):
         await stage.do(change)
 
 

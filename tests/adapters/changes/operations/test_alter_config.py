@@ -10,7 +10,7 @@ from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.config_values import ConfigSource
-from ktui.adapters.common.errors import NoResponseError, RequestError, UnknownOutcome
+from ktui.adapters.common.errors import NoResponseError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster, with_orders
@@ -149,7 +149,7 @@ async def test_a_value_that_was_not_known_before_proves_nothing(admin: FakeAdmin
         if progress.stage is ChangeStage.LOST:
             admin.link.breaks.clear()
 
-    with pytest.raises(UnknownOutcome, match="It is unknown whether orders was changed"):
+    with pytest.raises(UnknownOutcomeError, match="It is unknown whether orders was changed"):
         await operator.apply(plan, typed="yes", report=recover)
     assert cluster.topics["orders"] == {"retention.ms": "604800000"}
 
@@ -165,5 +165,5 @@ async def test_of_a_lost_secret_only_that_it_is_set_can_be_seen(
     if is_known:
         assert (await operator.apply(plan, typed="yes")).is_done
         return
-    with pytest.raises(UnknownOutcome):
+    with pytest.raises(UnknownOutcomeError):
         await operator.apply(plan, typed="yes")

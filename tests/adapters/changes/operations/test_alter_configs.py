@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.changes.operations.alter_config import AlterConfig
-from ktui.adapters.changes.operations.alter_configs import AlterConfigs, alter_configs_of
+from ktui.adapters.changes.operations.alter_configs import AlterConfigs, build_config_change
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.common.errors import AuthorizationError, ConfigError, RequestError, UnknownOutcome
+from ktui.adapters.common.errors import AuthorizationError, ConfigError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster
@@ -35,7 +35,7 @@ def retentions(little: LittleCluster) -> list[str | None]:
 async def test_one_request_and_each_gets_its_own_value_back(
     admin: FakeAdmin, operator_of: Make, little: LittleCluster
 ) -> None:
-    plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
+    plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     assert plan.facts == (
         "orders   retention.ms   1s (topic) → 1d",
         "payments   retention.ms   1s (topic) → 1d",
@@ -58,7 +58,7 @@ async def test_one_request_and_each_gets_its_own_value_back(
 
 
 async def test_one_is_refused_and_the_others_are_changed(operator_of: Make, little: LittleCluster) -> None:
-    plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
+    plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     little.refusing = {"payments": 29}
     outcome = await operator_of().apply(plan, typed="yes")
     assert outcome.state is OutcomeState.INCOMPLETE
@@ -70,7 +70,7 @@ async def test_one_is_refused_and_the_others_are_changed(operator_of: Make, litt
 
 
 async def test_all_are_refused(operator_of: Make, little: LittleCluster) -> None:
-    plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
+    plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     little.refusing = dict.fromkeys(NAMES, 29)
     with pytest.raises(
         AuthorizationError,
@@ -82,15 +82,15 @@ async def test_all_are_refused(operator_of: Make, little: LittleCluster) -> None
 async def test_a_lost_answer_is_looked_up_for_each(
     admin: FakeAdmin, operator_of: Make, little: LittleCluster
 ) -> None:
-    plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
+    plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     admin.link.breaks = {ApiKey.INCREMENTAL_ALTER_CONFIGS}
     little.refusing = {"payments": 29}
-    with pytest.raises(UnknownOutcome) as caught:
+    with pytest.raises(UnknownOutcomeError) as caught:
         await operator_of().apply(plan, typed="yes")
     assert str(caught.value).endswith("Changed 2 of 3 topics: retention.ms=1d.")
     assert "The outcome for payments is unknown" in str(caught.value)
     little.refusing = {}
-    plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
+    plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     outcome = await operator_of().apply(plan, typed="yes")
     assert (outcome.is_done, len(outcome.notes)) == (True, 1)
 
@@ -99,12 +99,12 @@ async def test_where_none_is_seen_it_is_not_said_that_none_was_changed(
     admin: FakeAdmin, operator_of: Make, little: LittleCluster
 ) -> None:
     admin.takes_effect = False
-    plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
+    plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     outcome = await operator_of().apply(plan, typed="yes")
     assert (outcome.is_done, outcome.notes) == (False, ())
     assert outcome.sentence.startswith("The change to orders, ")
     admin.link.breaks = {ApiKey.INCREMENTAL_ALTER_CONFIGS}
-    with pytest.raises(UnknownOutcome, match="The outcome for orders, ") as caught:
+    with pytest.raises(UnknownOutcomeError, match="The outcome for orders, ") as caught:
         await operator_of().apply(plan, typed="yes")
     assert "Changed" not in str(caught.value)
 
@@ -114,13 +114,13 @@ async def test_a_check_that_was_not_finished_in_time_has_shown_nothing(
 ) -> None:
     little.errors[ApiKey.INCREMENTAL_ALTER_CONFIGS] = (7, None)
     with pytest.raises(RequestError, match="orders was not changed: the request timed out on the cluster"):
-        await operator_of().validate(alter_configs_of(OWNERS, DAY))
+        await operator_of().validate(build_config_change(OWNERS, DAY))
 
 
 async def test_none_is_changed_when_one_was_made_anew(
     admin: FakeAdmin, operator_of: Make, little: LittleCluster
 ) -> None:
-    plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
+    plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     admin.put("refunds", ((1, 2),), topic_id=SECOND_ID)
     with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
         await operator_of().apply(plan, typed="yes")
@@ -128,7 +128,7 @@ async def test_none_is_changed_when_one_was_made_anew(
 
 
 def test_one_is_a_change_of_one() -> None:
-    assert alter_configs_of(OWNERS[:1], DAY) == AlterConfig(OWNERS[0], DAY)
+    assert build_config_change(OWNERS[:1], DAY) == AlterConfig(OWNERS[0], DAY)
 
 
 async def test_what_is_not_changed_at_once(operator_of: Make, little: LittleCluster) -> None:

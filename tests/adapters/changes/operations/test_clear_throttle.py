@@ -7,13 +7,13 @@ from collections.abc import Callable, Mapping
 import pytest
 
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
-from ktui.adapters.changes.operator import Operator
+from ktui.adapters.changes.operator import ChangeExecutor
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.reassignments.throttle import LEADER_RATE, LEADER_REPLICAS
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError
-from ktui.tui.cli.exits import Exit, exit_code_of
+from ktui.tui.cli.exits import ExitCode, exit_code_for
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster, with_orders
 from tests.adapters.cluster.clusters import broker
@@ -28,11 +28,13 @@ def cluster(admin: FakeAdmin) -> LittleCluster:
 
 
 @pytest.fixture
-def operator(operator_of: Callable[..., Operator], cluster: LittleCluster) -> Operator:
+def operator(operator_of: Callable[..., ChangeExecutor], cluster: LittleCluster) -> ChangeExecutor:
     return operator_of()
 
 
-async def test_a_rate_that_is_not_told_is_a_throttle(operator: Operator, cluster: LittleCluster) -> None:
+async def test_a_rate_that_is_not_told_is_a_throttle(
+    operator: ChangeExecutor, cluster: LittleCluster
+) -> None:
     cluster.brokers, cluster.untold = {"1": {LEADER_RATE: "777"}}, {LEADER_RATE}
     plan = await operator.plan(CLEAR)
     assert plan.facts == ("broker 1   unknown rate → none",)
@@ -41,13 +43,13 @@ async def test_a_rate_that_is_not_told_is_a_throttle(operator: Operator, cluster
 
 
 async def test_a_broker_that_is_down_may_still_be_throttled(
-    operator: Operator, cluster: LittleCluster
+    operator: ChangeExecutor, cluster: LittleCluster
 ) -> None:
     operator.snapshot = lambda: ClusterSnapshot(brokers=tuple(map(broker, (1, 2, 3, 9))))
     down = "Broker 9 is down and may still be throttled."
     with pytest.raises(NoResponseError, match=down) as caught:
         await operator.plan(CLEAR)
-    assert exit_code_of(caught.value) == Exit.NO_CONNECTION
+    assert exit_code_for(caught.value) == ExitCode.NO_CONNECTION
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
     plan = await operator.plan(CLEAR)
     assert down in plan.facts
@@ -57,7 +59,7 @@ async def test_a_broker_that_is_down_may_still_be_throttled(
 
 
 async def test_who_may_not_ask_is_told_the_rights(
-    operator: Operator, cluster: LittleCluster, admin: FakeAdmin
+    operator: ChangeExecutor, cluster: LittleCluster, admin: FakeAdmin
 ) -> None:
     def refuse(request: object) -> Mapping[str, object]:
         raise AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs DescribeConfigs on Cluster")
@@ -69,7 +71,7 @@ async def test_who_may_not_ask_is_told_the_rights(
         await operator.plan(CLEAR)
 
 
-async def test_a_damaged_list_is_said_and_taken_off(operator: Operator, cluster: LittleCluster) -> None:
+async def test_a_damaged_list_is_said_and_taken_off(operator: ChangeExecutor, cluster: LittleCluster) -> None:
     cluster.topics = {"orders": {LEADER_REPLICAS: ",0:1"}, "others": {LEADER_REPLICAS: "*"}}
     plan = await operator.plan(CLEAR)
     (fact,) = plan.facts

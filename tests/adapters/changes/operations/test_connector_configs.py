@@ -14,20 +14,20 @@ from ktui.adapters.changes.operations.create_connector import CreateConnector
 from ktui.adapters.changes.operations.edit_connector import EditConnector
 from ktui.adapters.changes.operations.reset_connector_offsets import ResetConnectorOffsets
 from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.plan import OutcomeState, Plan
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangePlan, OutcomeState
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import ConfigError, RequestError, UnknownOutcome
+from ktui.adapters.common.errors import ConfigError, RequestError, UnknownOutcomeError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.connectors.configuration import InvalidConfiguration
+from ktui.adapters.connectors.configuration import InvalidConnectorConfigError
 from ktui.adapters.connectors.offsets import parse_offsets, read_offsets
-from ktui.adapters.connectors.worker import Worker
+from ktui.adapters.connectors.worker import ConnectWorker
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.connectors.stub_worker import KIND, StubWorker
 
-Make = Callable[[Callable[[Worker, str], ConnectorChange]], Awaitable[str]]
+Make = Callable[[Callable[[ConnectWorker, str], ConnectorChange]], Awaitable[str]]
 NEW = {"connector.class": Secret(KIND), "db.password": Secret("hunter2"), "pin": Secret("hunter3")}
 
 
@@ -40,19 +40,19 @@ def stub() -> Iterator[StubWorker]:
 
 
 @pytest.fixture
-def operator(tmp_path: Path) -> Operator:
-    paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    return Operator(FakeAdmin(), ConnectionConfig(), paths=paths, patience=Patience(0.2, 0.01))
+def operator(tmp_path: Path) -> ChangeExecutor:
+    paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+    return ChangeExecutor(FakeAdmin(), ConnectionConfig(), paths=paths, patience=WaitPolicy(0.2, 0.01))
 
 
 @pytest.fixture
-def make(stub: StubWorker, operator: Operator, tmp_path: Path) -> Iterator[Make]:
+def make(stub: StubWorker, operator: ChangeExecutor, tmp_path: Path) -> Iterator[Make]:
     """Nothing that is told or written holds what was planted."""
     seen: list[object] = []
 
-    async def change(kind: Callable[[Worker, str], ConnectorChange]) -> str:
-        asked = kind(Worker(parse_web_address(stub.url, ""), timeout_s=2), "to-s3")
-        plan: Plan = await operator.plan(asked)
+    async def change(kind: Callable[[ConnectWorker, str], ConnectorChange]) -> str:
+        asked = kind(ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2), "to-s3")
+        plan: ChangePlan = await operator.plan(asked)
         outcome = await operator.apply(plan, typed=plan.confirmation.expected)
         seen.extend((asked, plan, outcome))
         assert outcome.state is OutcomeState.DONE, outcome
@@ -78,16 +78,18 @@ async def test_what_the_connector_refuses_is_told_by_setting_without_secrets(
     stub: StubWorker, make: Make
 ) -> None:
     stub.required = {"bucket": "Where it writes."}
-    with pytest.raises(InvalidConfiguration) as refused:
+    with pytest.raises(InvalidConnectorConfigError) as refused:
         await make(partial(EditConnector, sets={"pin.max": Secret("hunter6"), "pin": Secret("hunter6")}))
     assert [setting.name for setting in refused.value.settings] == ["pin.max", "bucket"]
     assert "pin.max: Invalid value *** for configuration pin.max: Not a number." in str(refused.value)
     assert stub.changes == []
 
 
-async def test_what_the_worker_quotes_when_it_is_sent_is_hidden(stub: StubWorker, operator: Operator) -> None:
+async def test_what_the_worker_quotes_when_it_is_sent_is_hidden(
+    stub: StubWorker, operator: ChangeExecutor
+) -> None:
     """As where the connector takes the values at first, and not a moment later."""
-    worker = Worker(parse_web_address(stub.url, ""), timeout_s=2)
+    worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
     create = await operator.plan(CreateConnector(worker, "new", NEW))
     edit = await operator.plan(EditConnector(worker, "to-s3", {"pin": Secret("hunter7")}))
     quoted = (400, {"message": "Refused: hunter2, hunter7"})
@@ -97,8 +99,10 @@ async def test_what_the_worker_quotes_when_it_is_sent_is_hidden(stub: StubWorker
             await operator.apply(plan, typed=plan.confirmation.expected)
 
 
-async def test_what_somebody_else_changed_meanwhile_is_not_lost(stub: StubWorker, operator: Operator) -> None:
-    worker = Worker(parse_web_address(stub.url, ""), timeout_s=2)
+async def test_what_somebody_else_changed_meanwhile_is_not_lost(
+    stub: StubWorker, operator: ChangeExecutor
+) -> None:
+    worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
     plan = await operator.plan(EditConnector(worker, "to-s3", {"topics": Secret("a")}))
     stub.connectors["to-s3"]["info"]["config"]["topics"] = "theirs"
     with pytest.raises(RequestError, match="someone else has modified it"):
@@ -106,19 +110,21 @@ async def test_what_somebody_else_changed_meanwhile_is_not_lost(stub: StubWorker
     assert stub.changes == []
 
 
-async def test_an_edit_that_never_arrived_is_not_told_as_done(stub: StubWorker, operator: Operator) -> None:
+async def test_an_edit_that_never_arrived_is_not_told_as_done(
+    stub: StubWorker, operator: ChangeExecutor
+) -> None:
     """The connector runs on with its old configuration."""
-    worker = Worker(parse_web_address(stub.url, ""), timeout_s=2)
+    worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
     plan = await operator.plan(EditConnector(worker, "to-s3", {"topics": Secret("new")}))
     stub.unanswered = {"PUT /connectors/to-s3/config"}
-    with pytest.raises(UnknownOutcome, match="unknown whether to-s3 was changed"):
+    with pytest.raises(UnknownOutcomeError, match="unknown whether to-s3 was changed"):
         await operator.apply(plan, typed=plan.confirmation.expected)
 
 
 async def test_one_that_was_made_and_failed_is_told_although_its_answer_was_lost(
-    stub: StubWorker, operator: Operator
+    stub: StubWorker, operator: ChangeExecutor
 ) -> None:
-    worker = Worker(parse_web_address(stub.url, ""), timeout_s=2)
+    worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
     plan = await operator.plan(CreateConnector(worker, "new", NEW))
     stub.unanswered = {"POST /connectors"}
     stub.put("new", "FAILED")
@@ -149,7 +155,7 @@ async def test_a_new_connector_is_made_of_its_configuration(stub: StubWorker, ma
 
 
 async def test_offsets_of_a_source_are_told_by_what_their_fields_say(
-    stub: StubWorker, operator: Operator, tmp_path: Path
+    stub: StubWorker, operator: ChangeExecutor, tmp_path: Path
 ) -> None:
     """Workers tell the fields of a partition in an order of their own."""
     stub.put("to-s3", state="STOPPED", kind="source")
@@ -157,7 +163,7 @@ async def test_offsets_of_a_source_are_told_by_what_their_fields_say(
     file = tmp_path / "offsets.json"
     partition, told = '{"table": "a", "protocol": 1}', stub.offsets[0]
     file.write_text(f'{{"offsets": [{{"partition": {partition}, "offset": {{"at": 1, "id": 7}}}}]}}')
-    worker = Worker(parse_web_address(stub.url, ""), timeout_s=2)
+    worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
     change = SetConnectorOffsets(worker, "to-s3", offsets=read_offsets(file))
     plan = await operator.plan(change)
     assert plan.facts[1:] == ("table=a  protocol=1   id=5  at=1 → at=1  id=7",)
@@ -169,10 +175,10 @@ async def test_offsets_of_a_source_are_told_by_what_their_fields_say(
 
 
 async def test_offsets_that_a_connector_keeps_elsewhere_are_pointed_at(
-    stub: StubWorker, operator: Operator
+    stub: StubWorker, operator: ChangeExecutor
 ) -> None:
     stub.put("to-s3", state="STOPPED", kind="source")
-    worker = Worker(parse_web_address(stub.url, ""), timeout_s=2)
+    worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
     plan = await operator.plan(ResetConnectorOffsets(worker, "to-s3"))
     said = "However, if this connector manages offsets externally, they will need to be manually reset"
     stub.refuses = {"DELETE /connectors/to-s3/offsets": (200, {"message": said})}

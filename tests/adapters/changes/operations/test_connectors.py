@@ -14,17 +14,17 @@ from ktui.adapters.changes.operations.pause_connector import PauseConnector
 from ktui.adapters.changes.operations.restart_connector import RestartConnector
 from ktui.adapters.changes.operations.resume_connector import ResumeConnector
 from ktui.adapters.changes.operations.stop_connector import StopConnector
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.plan import Outcome, OutcomeState
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import GuardRefused, RequestError, UnknownOutcome
+from ktui.adapters.common.errors import GuardError, RequestError, UnknownOutcomeError
 from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.connectors.worker import Worker
+from ktui.adapters.connectors.worker import ConnectWorker
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.connectors.stub_worker import StubWorker
 
-Make = Callable[[Callable[[Worker, str], ConnectorChange]], Awaitable[Outcome]]
+Make = Callable[[Callable[[ConnectWorker, str], ConnectorChange]], Awaitable[ChangeOutcome]]
 KINDS = [RestartConnector, PauseConnector, ResumeConnector, StopConnector, DeleteConnector]
 
 
@@ -38,11 +38,11 @@ def stub() -> Iterator[StubWorker]:
 @pytest.fixture
 def make(stub: StubWorker, tmp_path: Path) -> Make:
     admin = FakeAdmin()
-    paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = Operator(admin, ConnectionConfig(), paths=paths, patience=Patience(0.2, 0.01))
+    paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+    operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.2, 0.01))
 
-    async def change(kind: Callable[[Worker, str], ConnectorChange]) -> Outcome:
-        worker = Worker(parse_web_address(stub.url, ""), timeout_s=0.3)
+    async def change(kind: Callable[[ConnectWorker, str], ConnectorChange]) -> ChangeOutcome:
+        worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=0.3)
         plan = await operator.plan(kind(worker, "to-s3"))
         return await operator.apply(plan, typed=plan.confirmation.expected)
 
@@ -51,7 +51,7 @@ def make(stub: StubWorker, tmp_path: Path) -> Make:
 
 async def test_only_what_failed_is_restarted(stub: StubWorker, make: Make) -> None:
     outcome = await make(RestartConnector)
-    assert outcome == Outcome(OutcomeState.DONE, "to-s3 was restarted and is running.")
+    assert outcome == ChangeOutcome(OutcomeState.DONE, "to-s3 was restarted and is running.")
     assert stub.changes == ["POST /connectors/to-s3/restart?includeTasks=true&onlyFailed=true"]
     with pytest.raises(RequestError, match="neither to-s3 nor any of its tasks has failed"):
         await make(RestartConnector)
@@ -61,26 +61,28 @@ async def test_what_fails_again_is_told_with_its_cause(stub: StubWorker, make: M
     stub.takes_effect = False
     outcome = await make(RestartConnector)
     text = "to-s3 was restarted and failed again: no bucket orders (LoginException)"
-    assert outcome == Outcome(OutcomeState.INCOMPLETE, text)
+    assert outcome == ChangeOutcome(OutcomeState.INCOMPLETE, text)
 
 
 async def test_a_worker_before_3_restarts_each_task(stub: StubWorker, make: Make) -> None:
     stub.restarts_alone = True
-    assert await make(RestartConnector) == Outcome(OutcomeState.DONE, "to-s3 was restarted and is running.")
+    assert await make(RestartConnector) == ChangeOutcome(
+        OutcomeState.DONE, "to-s3 was restarted and is running."
+    )
     assert stub.changes[1:] == ["POST /connectors/to-s3/tasks/1/restart"]
 
 
 async def test_a_restart_that_stopped_half_way_is_not_said_to_be_none(stub: StubWorker, make: Make) -> None:
     stub.restarts_alone = True
     stub.refuses["POST /connectors/to-s3/tasks"] = (500, {"message": "no"})
-    with pytest.raises(UnknownOutcome, match="unknown whether to-s3 was restarted"):
+    with pytest.raises(UnknownOutcomeError, match="unknown whether to-s3 was restarted"):
         await make(RestartConnector)
 
 
 async def test_one_without_tasks_is_resumed(stub: StubWorker, make: Make) -> None:
     """As a source whose tables are not there yet."""
     stub.put("to-s3", state="PAUSED")
-    assert await make(ResumeConnector) == Outcome(OutcomeState.DONE, "to-s3 is resumed.")
+    assert await make(ResumeConnector) == ChangeOutcome(OutcomeState.DONE, "to-s3 is resumed.")
 
 
 async def test_what_had_failed_before_a_pause_is_told_when_it_ends(stub: StubWorker, make: Make) -> None:
@@ -104,7 +106,7 @@ async def test_each_is_done_when_the_worker_says_so(stub: StubWorker, make: Make
         (StopConnector, "stopped"),
         (DeleteConnector, "deleted"),
     ):
-        assert await make(kind) == Outcome(OutcomeState.DONE, f"to-s3 is {words}.")
+        assert await make(kind) == ChangeOutcome(OutcomeState.DONE, f"to-s3 is {words}.")
     assert stub.connectors == {}
 
 
@@ -119,7 +121,7 @@ async def test_nothing_is_sent_to_a_worker_of_another_cluster(
     stub: StubWorker, make: Make, kind: type[ConnectorChange]
 ) -> None:
     stub.refuses["GET /"] = (200, {"kafka_cluster_id": "other"})
-    with pytest.raises(GuardRefused, match="belongs to cluster other, not cluster-a"):
+    with pytest.raises(GuardError, match="belongs to cluster other, not cluster-a"):
         await make(kind)
     assert stub.changes == []
 
@@ -132,5 +134,5 @@ async def test_a_rebalance_refuses_it(stub: StubWorker, make: Make) -> None:
 
 async def test_a_leader_that_is_dead_leaves_it_open(stub: StubWorker, make: Make) -> None:
     stub.refuses["PUT"] = (500, {"message": "IO Error trying to forward REST request: refused"})
-    with pytest.raises(UnknownOutcome, match="unknown whether to-s3 was paused"):
+    with pytest.raises(UnknownOutcomeError, match="unknown whether to-s3 was paused"):
         await make(PauseConnector)

@@ -8,7 +8,7 @@ from ktui.adapters.changes.groups import coordinators
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operations.delete_group import DeleteGroup
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import GuardRefused, NoResponseError, RequestError
+from ktui.adapters.common.errors import GuardError, NoResponseError, RequestError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_groups import with_groups
@@ -19,7 +19,7 @@ async def test_offsets_on_a_protected_topic_keep_the_group(admin: FakeAdmin, ope
     operator = operator_of(ConnectionConfig(protected_topics=("ord*",)))
     plan = await operator.plan(DeleteGroup("billing"))
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.PROTECTED]
-    with pytest.raises(GuardRefused, match="orders is protected by the pattern 'ord\\*'"):
+    with pytest.raises(GuardError, match="orders is protected by the pattern 'ord\\*'"):
         await operator.apply(plan, typed="billing")
     assert "billing" in groups.offsets
 

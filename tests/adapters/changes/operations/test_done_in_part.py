@@ -11,17 +11,17 @@ from ktui.adapters.changes.operations.create_acls import CreateAcls
 from ktui.adapters.changes.operations.delete_acls import DeleteAcls
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics
-from ktui.adapters.changes.plan import Outcome, OutcomeState
+from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
 from ktui.adapters.changes.spec import DeleteTopic
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import (
     AdapterError,
-    ConnectFailed,
-    ConnectionBroke,
+    ConnectError,
+    ConnectionLostError,
     ConnectStep,
     NoResponseError,
-    UnknownOutcome,
+    UnknownOutcomeError,
 )
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
@@ -32,7 +32,7 @@ WRITE, ALTER = (replace(READ, operation=word) for word in ("Write", "Alter"))
 BOTH = DeleteTopics((DeleteTopic("orders"), DeleteTopic("others")))
 
 
-async def run(operator_of: Make, change: Change) -> Outcome:
+async def run(operator_of: Make, change: Change) -> ChangeOutcome:
     operator = operator_of()
     plan = await operator.plan(change)
     return await operator.apply(plan, typed=plan.confirmation.expected)
@@ -41,7 +41,7 @@ async def run(operator_of: Make, change: Change) -> Outcome:
 @pytest.mark.parametrize(
     ("error", "note"),
     [
-        (ConnectFailed("one:9092", ConnectStep.CONNECT, "connection refused"), "connection refused"),
+        (ConnectError("one:9092", ConnectStep.CONNECT, "connection refused"), "connection refused"),
         (None, "the policy says no"),
     ],
 )
@@ -120,12 +120,12 @@ async def test_records_of_a_partition_whose_answer_was_lost(admin: FakeAdmin, op
         (part,) = request.topics[0].partitions  # type: ignore[attr-defined]
         asked.append(part.partition_index)
         if part.partition_index == 1:
-            raise ConnectionBroke("it broke")
+            raise ConnectionLostError("it broke")
         return answers(request)
 
     admin.link.answer(ApiKey.DELETE_RECORDS, told)  # type: ignore[arg-type]
     with pytest.raises(
-        UnknownOutcome,
+        UnknownOutcomeError,
         match=r"It is unknown whether records were deleted in partition 1\. Deleted records in 1 of 2 partitions",
     ):
         await run(operator_of, RECORDS)

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.changes.admin import Identity
+from ktui.adapters.changes.admin import ClusterInfo
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.plan import OutcomeState
-from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NothingToDo
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NothingToDoError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster, with_orders
@@ -36,7 +36,7 @@ async def test_nothing_that_one_sees_is_not_nothing(little: LittleCluster, opera
     with pytest.raises(AuthorizationError, match=REMAIN):
         await operator.plan(nothing)
     little.hidden = {}
-    with pytest.raises(NothingToDo, match="all replicas are already in place"):
+    with pytest.raises(NothingToDoError, match="all replicas are already in place"):
         await operator.plan(nothing)
 
 
@@ -61,7 +61,7 @@ async def test_a_broker_that_does_not_tell(
 async def test_moves_that_were_made_stay_made_when_nobody_answers_afterwards(
     little: LittleCluster, admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def silence() -> Identity:
+    async def silence() -> ClusterInfo:
         raise NoResponseError("one:9092 did not answer")
 
     operator = operator_of()

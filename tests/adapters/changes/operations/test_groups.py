@@ -11,30 +11,30 @@ from typing import Any
 import pytest
 
 from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.groups.readers import ReadingGroup, readers_of
+from ktui.adapters.changes.groups.readers import ReadingGroup, find_consuming_groups
 from ktui.adapters.changes.groups.reset_change import (
-    Move,
+    PlannedOffset,
     ResetOffsets,
     ResetTarget,
-    parse_only,
-    reset_to_file,
+    parse_topic_selection,
+    reset_from_file,
 )
 from ktui.adapters.changes.operations.delete_group import DeleteGroup
 from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.plan import Outcome, OutcomeState, Plan
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
 from ktui.adapters.changes.spec import DeleteTopic
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
-    ConnectionBroke,
+    ConnectionLostError,
     RequestError,
-    UnknownOutcome,
+    UnknownOutcomeError,
 )
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.records.reading.record_stream import RecordStream
@@ -55,19 +55,19 @@ class Stage:
     def __init__(self, folder: Path) -> None:
         self.admin = FakeAdmin()
         self.groups: LittleGroups = with_groups(self.admin)
-        self.paths = Paths(folder / "audit.jsonl", folder / "deleted")
-        self.operator = Operator(
-            self.admin, ConnectionConfig(), paths=self.paths, patience=Patience(0.02, 0.005)
+        self.paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
+        self.operator = ChangeExecutor(
+            self.admin, ConnectionConfig(), paths=self.paths, patience=WaitPolicy(0.02, 0.005)
         )
 
     @property
     def offsets(self) -> dict[tuple[str, int], int]:
         return self.groups.offsets["billing"]
 
-    async def plan(self, change: Change) -> Plan:
+    async def plan(self, change: Change) -> ChangePlan:
         return await self.operator.plan(change)
 
-    async def do(self, change: Change) -> Outcome:
+    async def do(self, change: Change) -> ChangeOutcome:
         plan = await self.plan(change)
         return await self.operator.apply(plan, typed=plan.confirmation.expected)
 
@@ -129,7 +129,7 @@ async def test_only_some_partitions_and_topics_without_offsets(stage: Stage) -> 
         ResetOffsets("billing", ResetTarget.LATEST, only=(("orders", (1,)), ("others", None)))
     )
     assert isinstance(plan.change, ResetOffsets)
-    assert plan.change.moves == (Move("orders", 1, 4, 10), Move("others", 0, None, 10))
+    assert plan.change.moves == (PlannedOffset("orders", 1, 4, 10), PlannedOffset("others", 0, None, 10))
     assert plan.command.startswith(
         "ktui group reset billing --to-latest --topic orders:1 --topic others --execute"
     )
@@ -146,11 +146,13 @@ async def test_the_records_that_would_be_read_next_are_told(
     monkeypatch.setattr(RecordStream, "first", first)
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.OFFSET, 5, only=(("orders", (0,)),)))
     assert plan.facts == ("orders 0   3 → 5   new lag 5   next: 1970-01-01 00:00:06 UTC, key c42",)
-    stage.operator = Operator(stage.admin, ConnectionConfig(mask_rules=(MaskRule("*", part=RecordPart.KEY),)))
+    stage.operator = ChangeExecutor(
+        stage.admin, ConnectionConfig(mask_rules=(MaskRule("*", part=RecordPart.KEY),))
+    )
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.SKIP, only=(("orders", (0,)),)))
     assert isinstance(plan.change, ResetOffsets)
     # The record at offset 3 is gone by compaction: the next one is at 4.
-    assert plan.change.moves == (Move("orders", 0, 3, 5),)
+    assert plan.change.moves == (PlannedOffset("orders", 0, 3, 5),)
     assert plan.warnings[0] == (
         "billing will skip orders 0 offset 4: 1970-01-01 00:00:04 UTC, key ***. There are no other readable "
         "records between offset 3 and this record."
@@ -171,11 +173,11 @@ async def test_a_record_is_skipped_only_where_there_is_one(stage: Stage) -> None
 
 
 async def test_offsets_of_a_file(stage: Stage) -> None:
-    change = reset_to_file("billing", "a.csv", {("orders", 1): 4, ("orders", 0): 9})
+    change = reset_from_file("billing", "a.csv", {("orders", 1): 4, ("orders", 0): 9})
     plan = await stage.plan(change)
     assert isinstance(plan.change, ResetOffsets)
     assert (plan.change.moves, plan.change.offsets) == (
-        (Move("orders", 0, 3, 9),), {("orders", 0): 9, ("orders", 1): 4}
+        (PlannedOffset("orders", 0, 3, 9),), {("orders", 0): 9, ("orders", 1): 4}
     )  # fmt: skip
     assert plan.command.startswith("ktui group reset billing --from-file a.csv --execute")
     assert plan.kafka_command is not None
@@ -268,7 +270,7 @@ async def test_a_change_that_the_coordinator_may_have_appended_is_not_called_ref
     stage: Stage, change: Change, codes: list[int]
 ) -> None:
     stage.groups.errors[API[type(change)]] = list(codes)
-    with pytest.raises(UnknownOutcome, match="may have stored"):
+    with pytest.raises(UnknownOutcomeError, match="may have stored"):
         await stage.do(change)
 
 
@@ -277,7 +279,7 @@ async def test_a_coordinator_that_cannot_be_found_again_may_have_stored_the_chan
     stage: Stage, change: Change
 ) -> None:
     stage.groups.errors |= {API[type(change)]: [16], ApiKey.FIND_COORDINATOR: [30]}
-    with pytest.raises(UnknownOutcome, match="may have stored"):
+    with pytest.raises(UnknownOutcomeError, match="may have stored"):
         await stage.do(change)
 
 
@@ -300,7 +302,7 @@ async def test_the_coordinator_says_no(stage: Stage, change: Change, code: int) 
 
 @EACH
 async def test_a_lost_answer_is_found_out(stage: Stage, change: Change) -> None:
-    stage.groups.breaks[API[type(change)]] = ConnectionBroke("it broke")
+    stage.groups.breaks[API[type(change)]] = ConnectionLostError("it broke")
     outcome = await stage.do(change)
     assert outcome.state is OutcomeState.DONE
     assert "it broke" in outcome.notes[0]
@@ -308,9 +310,9 @@ async def test_a_lost_answer_is_found_out(stage: Stage, change: Change) -> None:
 
 @EACH
 async def test_a_lost_answer_that_cannot_be_found_out(stage: Stage, change: Change) -> None:
-    stage.groups.breaks[API[type(change)]] = ConnectionBroke("it broke")
+    stage.groups.breaks[API[type(change)]] = ConnectionLostError("it broke")
     stage.groups.takes_effect = False
-    with pytest.raises(UnknownOutcome, match=r"is not known|is unknown"):
+    with pytest.raises(UnknownOutcomeError, match=r"is not known|is unknown"):
         await stage.do(change)
 
 
@@ -338,11 +340,11 @@ async def test_a_share_group_is_left_alone(stage: Stage) -> None:
 
 
 def test_topics_and_partitions_as_they_are_written() -> None:
-    assert parse_only("orders") == ("orders", None)
-    assert parse_only("orders:0, 2") == ("orders", (0, 2))
+    assert parse_topic_selection("orders") == ("orders", None)
+    assert parse_topic_selection("orders:0, 2") == ("orders", (0, 2))
     for bad in ("", ":1", "orders:", "orders:x", "orders:-1"):
         with pytest.raises(ConfigError, match="expected a topic"):
-            parse_only(bad)
+            parse_topic_selection(bad)
 
 
 async def test_values_that_cannot_be(stage: Stage) -> None:
@@ -368,7 +370,7 @@ async def test_who_reads_a_topic(stage: Stage) -> None:
     stage.groups.offsets["idle"] = {}
     other: dict[str, Any] = {**MEMBER, "member_assignment": assignment(("others", (0,)))}
     stage.groups.members["billing"] = [MEMBER, other]
-    assert await readers_of(stage.admin, topic) == (ReadingGroup("billing", 1, 13),)
+    assert await find_consuming_groups(stage.admin, topic) == (ReadingGroup("billing", 1, 13),)
     plan = await stage.plan(DeleteTopic("orders"))
     assert plan.warnings[0] == "This topic is being consumed by billing (1 member, lag 13)."
     stage.groups.members["billing"] = []
@@ -399,9 +401,9 @@ async def test_the_lag_of_readers_counts_what_is_there(stage: Stage) -> None:
     LittleCluster(stage.admin, first=5)
     topic = stage.admin.topics["orders"]
     stage.admin.brokers = {1: "one:9092"}
-    assert await readers_of(stage.admin, topic) == (ReadingGroup("billing", 0, 10),)
+    assert await find_consuming_groups(stage.admin, topic) == (ReadingGroup("billing", 0, 10),)
     LittleCluster(stage.admin, end=3)
-    assert await readers_of(stage.admin, topic) == (ReadingGroup("billing", 0, None),)
+    assert await find_consuming_groups(stage.admin, topic) == (ReadingGroup("billing", 0, None),)
 
 
 async def test_what_is_said_of_several_topics_names_those_that_it_is_about(stage: Stage) -> None:

@@ -17,10 +17,10 @@ from ktui.adapters.changes.operations.register_schema import RegisterSchema
 from ktui.adapters.changes.operations.restart_connector import RestartConnector
 from ktui.adapters.changes.operations.set_compatibility import SetCompatibility
 from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
-from ktui.adapters.common.errors import NothingToDo, RequestError
+from ktui.adapters.common.errors import NothingToDoError, RequestError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.offsets import parse_offsets
-from ktui.tui.cli.exits import Exit, exit_code_of
+from ktui.tui.cli.exits import ExitCode, exit_code_for
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.examples import CONNECT, REGISTRY
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -47,9 +47,9 @@ async def test_it_is_so_already(admin: FakeAdmin, operator_of: Make, change: Cha
     with_groups(admin)
     CONNECT.stands_at(admin, state)
     REGISTRY.stands_at(admin)
-    with pytest.raises(NothingToDo) as caught:
+    with pytest.raises(NothingToDoError) as caught:
         await operator_of().plan(change)
-    assert exit_code_of(caught.value) == Exit.DONE
+    assert exit_code_for(caught.value) == ExitCode.DONE
 
 
 @pytest.mark.parametrize(
@@ -63,4 +63,4 @@ async def test_what_is_not_there_or_cannot_be_is_a_failure(
     with_groups(admin).rules = []
     with pytest.raises(RequestError) as caught:
         await operator_of().plan(change)
-    assert exit_code_of(caught.value) == Exit.REFUSED
+    assert exit_code_for(caught.value) == ExitCode.REFUSED

@@ -10,9 +10,9 @@ from unittest.mock import AsyncMock
 import pytest
 
 from ktui.adapters.changes.operations.produce import Produce, Records
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, Outcome, OutcomeState
-from ktui.adapters.changes.registry import operation_of
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress, ChangeStage, OutcomeState
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -20,7 +20,7 @@ from ktui.adapters.common.errors import (
     ConfigError,
     NoResponseError,
     RequestError,
-    UnknownOutcome,
+    UnknownOutcomeError,
 )
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.examples import Given, with_orders
@@ -33,9 +33,9 @@ class Producing:
         with_orders(self.admin)
         self.writer = self.admin.writer_made
         self.audit = folder / "audit.jsonl"
-        self.operator = Operator(self.admin, ConnectionConfig(), paths=Paths(self.audit, folder))
+        self.operator = ChangeExecutor(self.admin, ConnectionConfig(), paths=ChangePaths(self.audit, folder))
 
-    async def write(self, records: Records) -> tuple[Produce, Outcome]:
+    async def write(self, records: Records) -> tuple[Produce, ChangeOutcome]:
         change = Produce("orders", records)
         return change, await self.operator.apply(await self.operator.plan(change))
 
@@ -124,7 +124,7 @@ async def test_a_record_that_the_topic_would_not_take_is_not_sent(state: Produci
     [
         (RequestError(10, "MESSAGE_TOO_LARGE", "too large"), "refused"),
         (AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "too large."), "refused"),
-        (UnknownOutcome("too large."), "unknown"),
+        (UnknownOutcomeError("too large."), "unknown"),
     ],
 )
 async def test_a_refusal_says_how_far_it_came(state: Producing, error: AdapterError, ended: str) -> None:
@@ -181,7 +181,7 @@ async def test_an_interrupt_tells_how_much_was_written(state: Producing) -> None
     assert told[-1] == ChangeProgress(ChangeStage.INTERRUPTED, "Interrupted. Wrote 3 records to orders.")
     assert state.results() == [("unknown", told[-1].sentence)]
     change.tally.first_unwritten = 2
-    sentence = operation_of(change).interruption_message(change, ChangeStage.SENT)
+    sentence = operation_for(change).interruption_message(change, ChangeStage.SENT)
     assert sentence.endswith("; line 2 is the first unacknowledged record.")
 
 

@@ -12,20 +12,20 @@ import pytest
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.delete_quota import DeleteQuota
 from ktui.adapters.changes.operations.set_quota import SetQuota
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.plan import OutcomeState, Plan
-from ktui.adapters.changes.quotas.quota_fields import limits_of
-from ktui.adapters.changes.registry import BY_NAME, operation_of
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangePlan, OutcomeState
+from ktui.adapters.changes.quotas.quota_fields import limits_from_values
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
-    NothingToDo,
-    NotSupported,
+    NothingToDoError,
+    NotSupportedError,
     RequestError,
-    UnknownOutcome,
+    UnknownOutcomeError,
 )
-from ktui.tui.cli.changes.change_command import ChangeCommand, values_given
+from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_quotas import ALICE, LittleQuotas
@@ -41,22 +41,24 @@ def quotas(admin: FakeAdmin) -> LittleQuotas:
 
 
 @pytest.fixture
-def operator(operator_of: Callable[..., Operator], quotas: LittleQuotas) -> Operator:
+def operator(operator_of: Callable[..., ChangeExecutor], quotas: LittleQuotas) -> ChangeExecutor:
     return operator_of()
 
 
-def given(plan: Plan) -> Change:
+def given(plan: ChangePlan) -> Change:
     """What its command asks for."""
-    _, _, *words = operation_of(plan.change).command_args(plan.change)
+    _, _, *words = operation_for(plan.change).command_args(plan.change)
     command = ChangeCommand("x", plan.operation, "")
     context = command.make_context("x", [*words])
-    change: Change = operation_of(plan.change).build_change(
-        values_given(operation_of(plan.change), context.params)
+    change: Change = operation_for(plan.change).build_change(
+        parse_field_values(operation_for(plan.change), context.params)
     )
     return change
 
 
-async def test_limits_are_set_one_by_one(operator: Operator, quotas: LittleQuotas, paths: Paths) -> None:
+async def test_limits_are_set_one_by_one(
+    operator: ChangeExecutor, quotas: LittleQuotas, paths: ChangePaths
+) -> None:
     asked: Limits = {PRODUCER: 20e6, CONSUMER: 5e6}
     plan = await operator.plan(SetQuota(OF_ALICE, asked))
     assert plan.facts[:2] == ("producer rate   5 MB/s → 20 MB/s", "consumer rate   none → 5 MB/s")
@@ -75,7 +77,7 @@ async def test_limits_are_set_one_by_one(operator: Operator, quotas: LittleQuota
     line = audit_lines(paths)[0]
     assert line["subject"] == {"kind": "quota", "names": ["user alice"]}
     assert line["parameters"] == {"limits": asked, "before": {PRODUCER: 5e6}}
-    with pytest.raises(NothingToDo, match="already has these quotas"):
+    with pytest.raises(NothingToDoError, match="already has these quotas"):
         await operator.plan(SetQuota(OF_ALICE, asked))
 
 
@@ -94,13 +96,13 @@ async def test_limits_are_set_one_by_one(operator: Operator, quotas: LittleQuota
         ),
     ],
 )
-async def test_whom_it_reaches(operator: Operator, entity: dict[str, str | None], told: str) -> None:
+async def test_whom_it_reaches(operator: ChangeExecutor, entity: dict[str, str | None], told: str) -> None:
     plan = await operator.plan(SetQuota(entity, {PRODUCER: 1e6}))
     assert told in " ".join((*plan.facts, *plan.warnings))
     assert given(plan) == SetQuota(entity, {PRODUCER: 1e6})
 
 
-async def test_what_to_know(operator: Operator, quotas: LittleQuotas) -> None:
+async def test_what_to_know(operator: ChangeExecutor, quotas: LittleQuotas) -> None:
     plan = await operator.plan(SetQuota({"user": None}, {PRODUCER: 1e6}))
     assert "A more specific producer rate quota takes precedence: user alice (5 MB/s)." in plan.warnings
     assert "Clients that exceed the new quota will be throttled immediately." in plan.warnings
@@ -113,7 +115,7 @@ async def test_what_to_know(operator: Operator, quotas: LittleQuotas) -> None:
     assert "quotas use user names without the User: prefix" in named.warnings[0]
 
 
-async def test_what_holds_when_a_limit_is_gone(operator: Operator, quotas: LittleQuotas) -> None:
+async def test_what_holds_when_a_limit_is_gone(operator: ChangeExecutor, quotas: LittleQuotas) -> None:
     assert (await operator.plan(DeleteQuota(OF_ALICE))).warnings == ("No other quota will apply.",)
     quotas.quotas[("user", None),] = {PRODUCER: 1e6}
     for change in (DeleteQuota(OF_ALICE), SetQuota(OF_ALICE, {PRODUCER: None})):
@@ -124,7 +126,7 @@ async def test_what_holds_when_a_limit_is_gone(operator: Operator, quotas: Littl
         )
 
 
-async def test_some_limits_are_deleted_or_all(operator: Operator, quotas: LittleQuotas) -> None:
+async def test_some_limits_are_deleted_or_all(operator: ChangeExecutor, quotas: LittleQuotas) -> None:
     quotas.quotas[ALICE] = {PRODUCER: 5e6, CONSUMER: 1e6, REQUESTS: 12.5}
     plan = await operator.plan(DeleteQuota(OF_ALICE, keys=(CONSUMER,)))
     assert plan.facts == ("consumer rate   1 MB/s → none",)
@@ -142,7 +144,7 @@ async def test_some_limits_are_deleted_or_all(operator: Operator, quotas: Little
         await operator.plan(DeleteQuota(OF_ALICE))
 
 
-async def test_a_limit_that_is_not_there_is_not_deleted(operator: Operator) -> None:
+async def test_a_limit_that_is_not_there_is_not_deleted(operator: ChangeExecutor) -> None:
     with pytest.raises(RequestError, match="it has no consumer rate"):
         await operator.plan(DeleteQuota(OF_ALICE, keys=(CONSUMER,)))
 
@@ -161,12 +163,12 @@ async def test_a_limit_that_is_not_there_is_not_deleted(operator: Operator) -> N
         (DeleteQuota({"user": "alice", "cell": "7"}), "Quota entity type 'cell' is not supported"),
     ],
 )
-async def test_what_no_cluster_takes(operator: Operator, change: Change, sentence: str) -> None:
+async def test_what_no_cluster_takes(operator: ChangeExecutor, change: Change, sentence: str) -> None:
     with pytest.raises(ConfigError, match=sentence):
         await operator.plan(change)
 
 
-async def test_it_is_refused_without_the_right(operator: Operator, quotas: LittleQuotas) -> None:
+async def test_it_is_refused_without_the_right(operator: ChangeExecutor, quotas: LittleQuotas) -> None:
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
     quotas.errors[ApiKey.ALTER_CLIENT_QUOTAS] = (31, None)
     with pytest.raises(
@@ -175,7 +177,9 @@ async def test_it_is_refused_without_the_right(operator: Operator, quotas: Littl
         await operator.apply(plan, typed="yes")
 
 
-async def test_a_lost_answer_is_found_out(operator: Operator, admin: FakeAdmin, quotas: LittleQuotas) -> None:
+async def test_a_lost_answer_is_found_out(
+    operator: ChangeExecutor, admin: FakeAdmin, quotas: LittleQuotas
+) -> None:
     admin.link.breaks = {ApiKey.ALTER_CLIENT_QUOTAS}
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
     outcome = await operator.apply(plan, typed="yes")
@@ -183,12 +187,12 @@ async def test_a_lost_answer_is_found_out(operator: Operator, admin: FakeAdmin, 
     assert "The connection was lost" in outcome.notes[0]
     admin.takes_effect = False
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 2e6}))
-    with pytest.raises(UnknownOutcome, match="unknown whether the quotas for user alice were changed"):
+    with pytest.raises(UnknownOutcomeError, match="unknown whether the quotas for user alice were changed"):
         await operator.apply(plan, typed="yes")
 
 
 async def test_what_others_changed_meanwhile_is_looked_at_again(
-    operator: Operator, quotas: LittleQuotas
+    operator: ChangeExecutor, quotas: LittleQuotas
 ) -> None:
     plan = await operator.plan(DeleteQuota(OF_ALICE))
     quotas.quotas[ALICE] = {PRODUCER: 7e6}
@@ -198,25 +202,29 @@ async def test_what_others_changed_meanwhile_is_looked_at_again(
 
 
 async def test_an_answer_about_nothing_is_a_lost_one(
-    operator: Operator, admin: FakeAdmin, quotas: LittleQuotas
+    operator: ChangeExecutor, admin: FakeAdmin, quotas: LittleQuotas
 ) -> None:
     admin.link.answer(ApiKey.ALTER_CLIENT_QUOTAS, lambda request: {"entries": []})
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
-    with pytest.raises(UnknownOutcome, match="unknown whether the quotas for user alice were changed"):
+    with pytest.raises(UnknownOutcomeError, match="unknown whether the quotas for user alice were changed"):
         await operator.apply(plan, typed="yes")
 
 
-async def test_the_largest_limit_of_all_can_be_set_again(operator: Operator, quotas: LittleQuotas) -> None:
+async def test_the_largest_limit_of_all_can_be_set_again(
+    operator: ChangeExecutor, quotas: LittleQuotas
+) -> None:
     quotas.quotas[ALICE] = {PRODUCER: float(2**63 - 1)}
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
     _, _, _, *words = shlex.split(plan.undo)
     again = ChangeCommand("x", "set-quota", "").make_context("x", words).params
-    assert limits_of(values_given(BY_NAME["set-quota"], again)) == quotas.quotas[ALICE]
+    assert (
+        limits_from_values(parse_field_values(OPERATIONS_BY_NAME["set-quota"], again)) == quotas.quotas[ALICE]
+    )
 
 
-async def test_an_old_broker(operator: Operator, admin: FakeAdmin) -> None:
+async def test_an_old_broker(operator: ChangeExecutor, admin: FakeAdmin) -> None:
     del admin.link.answers[ApiKey.DESCRIBE_CLIENT_QUOTAS]
-    with pytest.raises(NotSupported, match=r"requires Kafka 2\.6 or later"):
+    with pytest.raises(NotSupportedError, match=r"requires Kafka 2\.6 or later"):
         await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
 
 
@@ -230,7 +238,7 @@ async def test_an_old_broker(operator: Operator, admin: FakeAdmin) -> None:
     ],
 )
 def test_what_cannot_be_typed(option: str, typed: str, sentence: str) -> None:
-    operation: Any = operation_of(SetQuota({}))
+    operation: Any = operation_for(SetQuota({}))
     command = ChangeCommand("x", "set-quota", "")
     with pytest.raises(click.UsageError, match=f"{option}: {sentence}"):
-        values_given(operation, command.make_context("x", [option, typed]).params)
+        parse_field_values(operation, command.make_context("x", [option, typed]).params)

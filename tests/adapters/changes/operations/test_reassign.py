@@ -12,12 +12,12 @@ from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
 from ktui.adapters.changes.operations.reassign import Reassign
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, Outcome, OutcomeState
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress, ChangeStage, OutcomeState
 from ktui.adapters.changes.reassignments import arrival
 from ktui.adapters.changes.reassignments.throttle import LEADER_RATE
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.common.errors import NoResponseError, NothingToDo, RequestError, UnknownOutcome
+from ktui.adapters.common.errors import NoResponseError, NothingToDoError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import SlowCluster, with_orders
@@ -34,16 +34,18 @@ def cluster(admin: FakeAdmin) -> SlowCluster:
 
 
 @pytest.fixture
-def operator(operator_of: Callable[..., Operator], cluster: SlowCluster) -> Operator:
+def operator(operator_of: Callable[..., ChangeExecutor], cluster: SlowCluster) -> ChangeExecutor:
     return operator_of()
 
 
-async def run(operator: Operator, change: Change) -> Outcome:
+async def run(operator: ChangeExecutor, change: Change) -> ChangeOutcome:
     plan = await operator.plan(change)
     return await operator.apply(plan, typed=plan.confirmation.expected)
 
 
-async def begun(operator: Operator, cluster: SlowCluster, *changes: Reassign) -> list[asyncio.Task[Outcome]]:
+async def begun(
+    operator: ChangeExecutor, cluster: SlowCluster, *changes: Reassign
+) -> list[asyncio.Task[ChangeOutcome]]:
     """The moves, each on its way before the next: what two find at the same moment is chance."""
     tasks = []
     for change in changes:
@@ -54,7 +56,7 @@ async def begun(operator: Operator, cluster: SlowCluster, *changes: Reassign) ->
 
 
 async def test_two_moves_that_are_asked_for_at_once_leave_no_throttle(
-    operator: Operator, cluster: SlowCluster
+    operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     moves = [Reassign({key: (2, 3)}, throttle=RATE) for key in (ORDERS, OTHERS)]
     tasks = [asyncio.create_task(run(operator, change)) for change in moves]
@@ -70,7 +72,7 @@ async def test_two_moves_that_are_asked_for_at_once_leave_no_throttle(
 
 
 async def test_a_copy_that_was_added_after_the_plan_is_not_taken_away(
-    operator: Operator, cluster: SlowCluster, admin: FakeAdmin
+    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
     plan = await operator.plan(Reassign({ORDERS: (2, 1)}, waits=False))
     admin.put("orders", ((1, 2, 3), (2, 3)))
@@ -84,7 +86,7 @@ def throttled(cluster: SlowCluster) -> set[str]:
 
 
 async def test_the_end_of_one_move_leaves_the_throttle_of_another_on(
-    operator: Operator, cluster: SlowCluster
+    operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     moves = [Reassign({key: (2, 3)}, throttle=RATE) for key in (ORDERS, OTHERS)]
     long, short = await begun(operator, cluster, *moves)
@@ -98,7 +100,7 @@ async def test_the_end_of_one_move_leaves_the_throttle_of_another_on(
 
 
 async def test_moves_outlast_controllers_that_do_not_answer(
-    operator: Operator, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
+    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     answers = admin.link.answers[ApiKey.LIST_PARTITION_REASSIGNMENTS]
     asked = asyncio.Event()
@@ -119,13 +121,15 @@ async def test_moves_outlast_controllers_that_do_not_answer(
     monkeypatch.setattr(arrival, "_OUTAGE_WAIT_FACTOR", 0)
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (1, 2)}, throttle=RATE))
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
-    with pytest.raises(UnknownOutcome, match=r"stopped reporting its reassignments.*throttle stays in place"):
+    with pytest.raises(
+        UnknownOutcomeError, match=r"stopped reporting its reassignments.*throttle stays in place"
+    ):
         await task
     assert throttled(cluster) == {"1", "2", "3"}
 
 
 async def test_a_move_without_a_throttle_that_is_lost_from_sight_names_none(
-    operator: Operator, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
+    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def silent(_request: Any) -> Any:
         raise NoResponseError("broker 1: no answer")
@@ -133,11 +137,13 @@ async def test_a_move_without_a_throttle_that_is_lost_from_sight_names_none(
     monkeypatch.setattr(arrival, "_OUTAGE_WAIT_FACTOR", 0)
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}))
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
-    with pytest.raises(UnknownOutcome, match=r"The reassignments continue on the cluster\.$"):
+    with pytest.raises(UnknownOutcomeError, match=r"The reassignments continue on the cluster\.$"):
         await task
 
 
-async def test_the_plan_says_what_becomes_of_throttles(operator: Operator, cluster: SlowCluster) -> None:
+async def test_the_plan_says_what_becomes_of_throttles(
+    operator: ChangeExecutor, cluster: SlowCluster
+) -> None:
     cluster.brokers = {"1": {"leader.replication.throttled.rate": "777"}}
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=RATE))).warnings
     assert "Broker 1 is already throttled. This throttle replaces the existing one." in warnings
@@ -146,7 +152,9 @@ async def test_the_plan_says_what_becomes_of_throttles(operator: Operator, clust
     assert not any("already throttled" in warning for warning in warnings)
 
 
-async def test_the_plan_names_a_broker_that_is_down_and_stays(operator: Operator, admin: FakeAdmin) -> None:
+async def test_the_plan_names_a_broker_that_is_down_and_stays(
+    operator: ChangeExecutor, admin: FakeAdmin
+) -> None:
     del admin.brokers[2]
     warnings = (await operator.plan(Reassign({ORDERS: (2,), OTHERS: (1,)}))).warnings
     assert "Broker 2 is down: replicas of 1 partition will stay there, out of sync." in warnings
@@ -157,7 +165,7 @@ def silent(_request: Any) -> Any:
 
 
 async def test_a_plan_does_not_guess_what_is_moving(
-    operator: Operator, cluster: SlowCluster, admin: FakeAdmin
+    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}))).warnings
@@ -168,7 +176,7 @@ async def test_a_plan_does_not_guess_what_is_moving(
 
 
 async def test_a_throttle_that_others_may_need_stays_on(
-    operator: Operator, cluster: SlowCluster, admin: FakeAdmin
+    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
     topics_named = admin.describe_topics
@@ -188,7 +196,7 @@ async def test_a_throttle_that_others_may_need_stays_on(
 
 @pytest.mark.parametrize(("throttle", "is_told"), [(20, True), (20_000_000, False)])
 async def test_a_throttle_without_its_unit_is_told(
-    operator: Operator, cluster: SlowCluster, throttle: int, is_told: bool
+    operator: ChangeExecutor, cluster: SlowCluster, throttle: int, is_told: bool
 ) -> None:
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=throttle))).warnings
     text = "At 20 bytes per second, copying 1 GB takes 13,889 hours. For 20 MB per second, use 20M."
@@ -201,7 +209,11 @@ async def test_a_throttle_without_its_unit_is_told(
     [({OTHERS}, "Cancelled the reassignment of 2 partitions."), ({ORDERS, OTHERS}, "1 part")],
 )
 async def test_a_cancellation_that_is_refused_in_part_tells_of_the_rest(
-    operator: Operator, cluster: SlowCluster, paths: Paths, refused: set[tuple[str, int]], sentence: str
+    operator: ChangeExecutor,
+    cluster: SlowCluster,
+    paths: ChangePaths,
+    refused: set[tuple[str, int]],
+    sentence: str,
 ) -> None:
     cluster.moving = {ORDERS: ((3,), (1,)), ("orders", 1): ((1,), (2,)), OTHERS: ((3,), (1,))}
     cluster.kept = refused
@@ -217,7 +229,7 @@ async def test_a_cancellation_that_is_refused_in_part_tells_of_the_rest(
     [(True, "Nothing was cancelled."), (False, "Cancelled the reassignment of 1 partition.")],
 )
 async def test_a_move_that_ended_by_itself_is_not_said_to_be_cancelled(
-    operator: Operator, cluster: SlowCluster, admin: FakeAdmin, arrives: bool, sentence: str
+    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, arrives: bool, sentence: str
 ) -> None:
     """The answer to the cancellation is lost, and then nothing is moving any more."""
     moving = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}))
@@ -232,9 +244,11 @@ async def test_a_move_that_ended_by_itself_is_not_said_to_be_cancelled(
     await asyncio.gather(*moving)
 
 
-async def test_what_has_arrived_holds_up_no_cancellation(operator: Operator, cluster: SlowCluster) -> None:
+async def test_what_has_arrived_holds_up_no_cancellation(
+    operator: ChangeExecutor, cluster: SlowCluster
+) -> None:
     both = CancelReassignment({"orders": (0, 1), "others": (0,)})
-    with pytest.raises(NothingToDo, match="none of these partitions is being reassigned"):
+    with pytest.raises(NothingToDoError, match="none of these partitions is being reassigned"):
         await operator.plan(both)
     with pytest.raises(RequestError, match="Partition orders-7 does not exist"):
         await operator.plan(CancelReassignment({"orders": (7,)}))
@@ -244,7 +258,9 @@ async def test_what_has_arrived_holds_up_no_cancellation(operator: Operator, clu
     assert (await operator.apply(plan, typed="yes")).sentence == "Cancelled the reassignment of 1 partition."
 
 
-async def test_a_cancellation_that_is_refused_as_a_whole(operator: Operator, cluster: SlowCluster) -> None:
+async def test_a_cancellation_that_is_refused_as_a_whole(
+    operator: ChangeExecutor, cluster: SlowCluster
+) -> None:
     cluster.moving = {OTHERS: ((3,), (1,))}
     cluster.kept = {OTHERS}
     with pytest.raises(RequestError, match="others-0 was not cancelled"):
@@ -253,7 +269,7 @@ async def test_a_cancellation_that_is_refused_as_a_whole(operator: Operator, clu
 
 @pytest.mark.parametrize(("rates", "count"), [({LEADER_RATE: "777"}, 1), ({}, 0)])
 async def test_a_cancellation_tells_of_a_throttle_where_there_is_one(
-    operator: Operator, cluster: SlowCluster, rates: dict[str, str], count: int
+    operator: ChangeExecutor, cluster: SlowCluster, rates: dict[str, str], count: int
 ) -> None:
     cluster.moving = {OTHERS: ((3,), (1,))}
     cluster.brokers = {"1": rates}
@@ -262,7 +278,7 @@ async def test_a_cancellation_tells_of_a_throttle_where_there_is_one(
 
 
 async def test_a_move_that_nobody_carries_out_is_not_said_to_be_cancelled(
-    operator: Operator, cluster: SlowCluster, admin: FakeAdmin
+    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
     plan = await operator.plan(Reassign({ORDERS: (2, 3)}))
     admin.takes_effect = False
@@ -276,7 +292,7 @@ async def test_a_move_that_nobody_carries_out_is_not_said_to_be_cancelled(
 
 
 async def test_a_topic_that_is_deleted_on_the_way_has_not_arrived(
-    operator: Operator, cluster: SlowCluster, admin: FakeAdmin
+    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}))
     del admin.topics["orders"], cluster.moving[ORDERS]
@@ -286,7 +302,7 @@ async def test_a_topic_that_is_deleted_on_the_way_has_not_arrived(
 
 
 async def test_where_partitions_are_is_not_guessed(
-    operator: Operator, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
+    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
 
@@ -295,12 +311,14 @@ async def test_where_partitions_are_is_not_guessed(
 
     monkeypatch.setattr(admin, "topics_named", silent)
     cluster.arrive(*ORDERS)
-    with pytest.raises(UnknownOutcome, match="the current replica assignments cannot be read"):
+    with pytest.raises(UnknownOutcomeError, match="the current replica assignments cannot be read"):
         await task
     assert throttled(cluster) == set()
 
 
-async def test_an_interrupted_move_tells_of_its_throttle(operator: Operator, cluster: SlowCluster) -> None:
+async def test_an_interrupted_move_tells_of_its_throttle(
+    operator: ChangeExecutor, cluster: SlowCluster
+) -> None:
     told: list[ChangeProgress] = []
     plan = await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=RATE))
     task = asyncio.create_task(operator.apply(plan, typed=plan.confirmation.expected, report=told.append))

@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.changes.operations.register_schema import RegisterSchema
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.plan import Outcome, OutcomeState
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import RequestError, UnknownOutcome
+from ktui.adapters.common.errors import RequestError, UnknownOutcomeError
 from ktui.adapters.schemas.subjects import SubjectRegistry
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.records.decoding.stub_registry import StubRegistry
@@ -33,30 +33,30 @@ def stub() -> Iterator[StubRegistry]:
 
 
 @pytest.fixture
-def operator(tmp_path: Path) -> Operator:
-    paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    return Operator(FakeAdmin(), ConnectionConfig(), paths=paths, patience=Patience(0.2, 0.01))
+def operator(tmp_path: Path) -> ChangeExecutor:
+    paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+    return ChangeExecutor(FakeAdmin(), ConnectionConfig(), paths=paths, patience=WaitPolicy(0.2, 0.01))
 
 
 def change(stub: StubRegistry, subject: str = "orders-value") -> RegisterSchema:
     return RegisterSchema(SubjectRegistry(stub.url, 0.3), subject, "order.avsc", json.dumps(NEW), "AVRO")
 
 
-async def test_it_is_the_next_version(stub: StubRegistry, operator: Operator) -> None:
+async def test_it_is_the_next_version(stub: StubRegistry, operator: ChangeExecutor) -> None:
     plan = await operator.plan(change(stub))
     assert plan.facts == ("orders-value   follows version 1 (BACKWARD)",)
     stub.answers[LOOK_UP] = {"version": 2}
     outcome = await operator.apply(plan)
-    assert outcome == Outcome(OutcomeState.DONE, "Registered order.avsc as version 2 of orders-value.")
+    assert outcome == ChangeOutcome(OutcomeState.DONE, "Registered order.avsc as version 2 of orders-value.")
     with pytest.raises(RequestError, match="it is already version 2 of orders-value"):
         await operator.plan(change(stub))
 
 
-async def test_a_new_subject(stub: StubRegistry, operator: Operator) -> None:
+async def test_a_new_subject(stub: StubRegistry, operator: ChangeExecutor) -> None:
     assert (await operator.plan(change(stub, "new-value"))).facts == ("new-value   new subject",)
 
 
-async def test_one_that_breaks_the_rule_is_not_sent(stub: StubRegistry, operator: Operator) -> None:
+async def test_one_that_breaks_the_rule_is_not_sent(stub: StubRegistry, operator: ChangeExecutor) -> None:
     stub.answers["/compatibility/subjects/orders-value/versions/1"] = {"is_compatible": False}
     with pytest.raises(
         RequestError, match="it violates BACKWARD compatibility: shop is new and has no default"
@@ -64,15 +64,17 @@ async def test_one_that_breaks_the_rule_is_not_sent(stub: StubRegistry, operator
         await operator.plan(change(stub))
 
 
-async def test_the_registry_refuses(stub: StubRegistry, operator: Operator) -> None:
+async def test_the_registry_refuses(stub: StubRegistry, operator: ChangeExecutor) -> None:
     plan = await operator.plan(change(stub))
     stub.answers[REGISTER] = 409
     with pytest.raises(RequestError, match=r"order\.avsc was not registered: the registry returned HTTP 409"):
         await operator.apply(plan)
 
 
-async def test_an_answer_that_never_comes_leaves_it_open(stub: StubRegistry, operator: Operator) -> None:
+async def test_an_answer_that_never_comes_leaves_it_open(
+    stub: StubRegistry, operator: ChangeExecutor
+) -> None:
     plan = await operator.plan(change(stub))
     stub.unanswered = {f"POST {REGISTER}"}
-    with pytest.raises(UnknownOutcome, match=r"It is unknown whether order\.avsc was registered"):
+    with pytest.raises(UnknownOutcomeError, match=r"It is unknown whether order\.avsc was registered"):
         await operator.apply(plan)

@@ -10,12 +10,12 @@ import pytest
 from ktui.adapters.changes.operations.delete_schema import DeleteSchema
 from ktui.adapters.changes.operations.register_schema import RegisterSchema
 from ktui.adapters.changes.operations.set_compatibility import SetCompatibility
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.plan import Outcome, OutcomeState
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import ConfigError, ConnectionBroke, RequestError
-from ktui.adapters.records.decoding.registry_client import Failed
+from ktui.adapters.common.errors import ConfigError, ConnectionLostError, RequestError
+from ktui.adapters.records.decoding.registry_client import RegistryError
 from ktui.adapters.schemas.subjects import SubjectRegistry, SubjectVersion
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.schemas.living_registry import (
@@ -52,19 +52,19 @@ def registry(server: LivingRegistry) -> SubjectRegistry:
 
 
 @pytest.fixture
-def operator(tmp_path: Path) -> Operator:
-    paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    return Operator(FakeAdmin(), ConnectionConfig(), paths=paths, patience=Patience(0.2, 0.01))
+def operator(tmp_path: Path) -> ChangeExecutor:
+    paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+    return ChangeExecutor(FakeAdmin(), ConnectionConfig(), paths=paths, patience=WaitPolicy(0.2, 0.01))
 
 
-async def delete(operator: Operator, change: DeleteSchema) -> str:
+async def delete(operator: ChangeExecutor, change: DeleteSchema) -> str:
     plan = await operator.plan(change)
     return (await operator.apply(plan, typed=change.subject)).sentence
 
 
 @pytest.mark.parametrize("release", [CONFLUENT_5_4, CONFLUENT_7], ids=lambda release: release.name)
 async def test_a_subject_is_deleted(
-    server: LivingRegistry, registry: SubjectRegistry, operator: Operator
+    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     change = DeleteSchema(registry, "orders-value")
     plan = await operator.plan(change)
@@ -77,7 +77,7 @@ async def test_a_subject_is_deleted(
 
 @EVERY
 async def test_and_for_good(
-    server: LivingRegistry, registry: SubjectRegistry, operator: Operator, release: Release
+    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor, release: Release
 ) -> None:
     change = DeleteSchema(registry, "orders-value", for_good=True)
     assert await delete(operator, change) == "Deleted orders-value permanently."
@@ -92,7 +92,7 @@ async def test_and_for_good(
 
 @pytest.mark.parametrize("release", [APICURIO], ids=lambda release: release.name)
 async def test_a_registry_that_forgets_at_once_is_not_asked_for_less(
-    server: LivingRegistry, registry: SubjectRegistry, operator: Operator
+    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     with pytest.raises(RequestError, match=r"only supports permanent deletion.*can no longer be decoded"):
         await operator.plan(DeleteSchema(registry, "orders-value"))
@@ -100,7 +100,7 @@ async def test_a_registry_that_forgets_at_once_is_not_asked_for_less(
 
 
 async def test_one_version_and_later_for_good(
-    server: LivingRegistry, registry: SubjectRegistry, operator: Operator
+    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     change = DeleteSchema(registry, "orders-value", 2)
     assert await delete(operator, change) == "Deleted version 2 of orders-value."
@@ -115,7 +115,7 @@ async def test_one_version_and_later_for_good(
 
 @pytest.mark.parametrize("release", [CONFLUENT_7, APICURIO], ids=lambda release: release.name)
 async def test_what_others_refer_to_stays(
-    server: LivingRegistry, registry: SubjectRegistry, operator: Operator
+    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.add("cart-value", '"Order"', "AVRO", ("Order", "orders-value", 2))
     with pytest.raises(RequestError, match="was not deleted: it is referenced by version 1 of cart-value"):
@@ -125,7 +125,7 @@ async def test_what_others_refer_to_stays(
 
 
 async def test_a_version_that_was_registered_meanwhile_stays(
-    server: LivingRegistry, registry: SubjectRegistry, operator: Operator
+    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(DeleteSchema(registry, "orders-value", for_good=True))
     server.add("orders-value", '"string"')
@@ -138,28 +138,31 @@ async def test_a_version_that_was_registered_meanwhile_stays(
 
 
 async def test_a_lost_answer_on_the_way_does_not_end_a_deletion_for_good(
-    server: LivingRegistry, registry: SubjectRegistry, operator: Operator, monkeypatch: pytest.MonkeyPatch
+    server: LivingRegistry,
+    registry: SubjectRegistry,
+    operator: ChangeExecutor,
+    monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     answered = registry.delete
 
     def delete(name: str, number: int | None = None, *, for_good: bool = False) -> tuple[int, ...]:
         gone = answered(name, number, for_good=for_good)
         if not for_good:
-            raise ConnectionBroke("the registry did not answer")
+            raise ConnectionLostError("the registry did not answer")
         return gone
 
     monkeypatch.setattr(registry, "delete", delete)
     plan = await operator.plan(DeleteSchema(registry, "orders-value", for_good=True))
     outcome = await operator.apply(plan, typed="orders-value")
-    assert outcome == Outcome(OutcomeState.DONE, "Deleted orders-value permanently.")
+    assert outcome == ChangeOutcome(OutcomeState.DONE, "Deleted orders-value permanently.")
     assert server.versions == []
 
 
 async def test_nothing_is_deleted_for_good_while_it_is_not_known_who_refers_to_it(
-    registry: SubjectRegistry, operator: Operator, monkeypatch: pytest.MonkeyPatch
+    registry: SubjectRegistry, operator: ChangeExecutor, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def is_silent(version: SubjectVersion) -> tuple[SubjectVersion, ...]:
-        raise Failed("no response from the registry")
+        raise RegistryError("no response from the registry")
 
     monkeypatch.setattr(registry, "referring", is_silent)
     with pytest.raises(RequestError, match="did not report whether other schemas reference it"):
@@ -173,14 +176,16 @@ async def test_the_subjects_of_a_protected_topic_are_protected(
     server: LivingRegistry, registry: SubjectRegistry, tmp_path: Path, subject: str
 ) -> None:
     server.add(subject, '"int"')
-    paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = Operator(FakeAdmin(), ConnectionConfig(protected_topics=("payments",)), paths=paths)
+    paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+    operator = ChangeExecutor(FakeAdmin(), ConnectionConfig(protected_topics=("payments",)), paths=paths)
     plan = await operator.plan(DeleteSchema(registry, subject))
     assert [refusal.guard for refusal in plan.refusals] == ["protected"]
 
 
 @EVERY
-async def test_a_rule_is_set(server: LivingRegistry, registry: SubjectRegistry, operator: Operator) -> None:
+async def test_a_rule_is_set(
+    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
+) -> None:
     change = SetCompatibility(registry, "orders-value", "FULL")
     plan = await operator.plan(change)
     assert plan.facts == ("orders-value   BACKWARD (global level) → FULL",)
@@ -196,7 +201,7 @@ async def test_a_rule_is_set(server: LivingRegistry, registry: SubjectRegistry, 
 
 @pytest.mark.parametrize("release", [CONFLUENT_7, APICURIO], ids=lambda release: release.name)
 async def test_a_rule_is_taken_away(
-    server: LivingRegistry, registry: SubjectRegistry, operator: Operator
+    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.rules["orders-value"] = "FULL"
     plan = await operator.plan(SetCompatibility(registry, "orders-value", "DEFAULT"))
@@ -207,7 +212,7 @@ async def test_a_rule_is_taken_away(
 
 @pytest.mark.parametrize("release", [CONFLUENT_7, CONFLUENT_8], ids=lambda release: release.name)
 async def test_a_rule_is_taken_away_without_what_else_is_set(
-    server: LivingRegistry, registry: SubjectRegistry, operator: Operator, release: Release
+    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor, release: Release
 ) -> None:
     server.rules["orders-value"] = "FULL"
     server.beside["orders-value"] = {"normalize": True, "alias": "orders"}
@@ -226,7 +231,7 @@ async def test_a_rule_is_taken_away_without_what_else_is_set(
 
 
 async def test_a_rule_that_somebody_else_set_meanwhile_stays(
-    server: LivingRegistry, registry: SubjectRegistry, operator: Operator
+    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(SetCompatibility(registry, "orders-value", "NONE"))
     server.rules["orders-value"] = "FULL"
@@ -239,17 +244,17 @@ async def test_a_rule_that_somebody_else_set_meanwhile_stays(
     "release", [CONFLUENT_7, Release("Confluent 7.4", looks_up_without_metadata=True)], ids=lambda r: r.name
 )
 async def test_what_was_registered_is_seen_with_what_it_took_over(
-    server: LivingRegistry, registry: SubjectRegistry, operator: Operator
+    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.versions[-1].schema["metadata"] = {"properties": {"owner": "shop"}}
     plan = await operator.plan(RegisterSchema(registry, "orders-value", "order.avsc", '"string"', "AVRO"))
     outcome = await operator.apply(plan)
-    assert outcome == Outcome(OutcomeState.DONE, "Registered order.avsc as version 4 of orders-value.")
+    assert outcome == ChangeOutcome(OutcomeState.DONE, "Registered order.avsc as version 4 of orders-value.")
 
 
 @pytest.mark.parametrize("release", [CONFLUENT_5_4, CONFLUENT_6], ids=lambda release: release.name)
 async def test_an_older_registry_cannot_take_it_away(
-    server: LivingRegistry, registry: SubjectRegistry, operator: Operator
+    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
 ) -> None:
     server.rules["orders-value"] = "FULL"
     plan = await operator.plan(SetCompatibility(registry, "orders-value", "DEFAULT"))
@@ -261,13 +266,15 @@ async def test_an_older_registry_cannot_take_it_away(
 
 
 async def test_a_rule_for_all_names_the_protected_topics(registry: SubjectRegistry, tmp_path: Path) -> None:
-    paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = Operator(FakeAdmin(), ConnectionConfig(protected_topics=("pay*", "audit")), paths=paths)
+    paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+    operator = ChangeExecutor(FakeAdmin(), ConnectionConfig(protected_topics=("pay*", "audit")), paths=paths)
     (warning,) = (await operator.plan(SetCompatibility(registry, None, "FULL"))).warnings
     assert warning.startswith("This also applies to subjects of protected topics (pay*, audit)")
 
 
-async def test_the_rule_of_all(server: LivingRegistry, registry: SubjectRegistry, operator: Operator) -> None:
+async def test_the_rule_of_all(
+    server: LivingRegistry, registry: SubjectRegistry, operator: ChangeExecutor
+) -> None:
     plan = await operator.plan(SetCompatibility(registry, None, "NONE"))
     assert plan.facts == ("all subjects   BACKWARD → NONE",)
     assert plan.warnings == (

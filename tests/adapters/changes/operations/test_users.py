@@ -9,17 +9,17 @@ import pytest
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.delete_user import DeleteUser
 from ktui.adapters.changes.operations.set_user import SetUser
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.plan import Outcome, OutcomeState
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
-    ConnectionBroke,
-    NotSupported,
+    ConnectionLostError,
+    NotSupportedError,
     RequestError,
-    UnknownOutcome,
+    UnknownOutcomeError,
 )
 from ktui.adapters.common.secret import Secret
 from tests.adapters.changes.audit_lines import Make, audit_lines
@@ -39,16 +39,16 @@ def users(admin: FakeAdmin) -> LittleUsers:
 
 
 @pytest.fixture
-def operator(operator_of: Make) -> Operator:
+def operator(operator_of: Make) -> ChangeExecutor:
     return operator_of()
 
 
-async def do(operator: Operator, change: Change) -> Outcome:
+async def do(operator: ChangeExecutor, change: Change) -> ChangeOutcome:
     plan = await operator.plan(change)
     return await operator.apply(plan, typed=plan.confirmation.expected)
 
 
-async def test_a_new_user(users: LittleUsers, operator: Operator) -> None:
+async def test_a_new_user(users: LittleUsers, operator: ChangeExecutor) -> None:
     plan = await operator.plan(BOB)
     assert plan.facts == ("SCRAM-SHA-512   new, 4,096 iterations",)
     assert "bob has no access until an ACL grants it" in plan.warnings[0]
@@ -59,7 +59,7 @@ async def test_a_new_user(users: LittleUsers, operator: Operator) -> None:
 
 
 async def test_a_new_password_is_for_the_mechanisms_that_the_user_has(
-    users: LittleUsers, operator: Operator
+    users: LittleUsers, operator: ChangeExecutor
 ) -> None:
     plan = await operator.plan(ANN)
     assert plan.facts == ("SCRAM-SHA-256   password replaced, 8,192 iterations (unchanged)",)
@@ -73,7 +73,7 @@ async def test_a_new_password_is_for_the_mechanisms_that_the_user_has(
     assert users.users["ann"] == {"SCRAM-SHA-256": (8192, NEW)}
 
 
-async def test_an_old_password_that_still_works_is_told(users: LittleUsers, operator: Operator) -> None:
+async def test_an_old_password_that_still_works_is_told(users: LittleUsers, operator: ChangeExecutor) -> None:
     plan = await operator.plan(replace(ANN, mechanisms=("SCRAM-SHA-512",), iterations=5000))
     assert plan.facts == ("SCRAM-SHA-512   new, 5,000 iterations",)
     assert plan.warnings == ("The old password will still work with SCRAM-SHA-256.",)
@@ -84,7 +84,7 @@ async def test_an_old_password_that_still_works_is_told(users: LittleUsers, oper
 
 
 async def test_who_logs_in_as_the_user_is_told(users: LittleUsers, admin: FakeAdmin) -> None:
-    operator = Operator(admin, ConnectionConfig(), principal="User:ann")
+    operator = ChangeExecutor(admin, ConnectionConfig(), principal="User:ann")
     for change in (ANN, DeleteUser("ann")):
         assert any(
             "ktui itself is authenticated as this user" in one
@@ -92,7 +92,9 @@ async def test_who_logs_in_as_the_user_is_told(users: LittleUsers, admin: FakeAd
         )
 
 
-async def test_the_password_stands_nowhere(users: LittleUsers, operator: Operator, paths: Paths) -> None:
+async def test_the_password_stands_nowhere(
+    users: LittleUsers, operator: ChangeExecutor, paths: ChangePaths
+) -> None:
     plan = await operator.plan(ANN)
     await operator.apply(plan, typed="yes")
     assert users.users["ann"] == {"SCRAM-SHA-256": (8192, NEW)}
@@ -103,7 +105,7 @@ async def test_the_password_stands_nowhere(users: LittleUsers, operator: Operato
     }
 
 
-async def test_each_mechanism_is_a_request_of_its_own(users: LittleUsers, operator: Operator) -> None:
+async def test_each_mechanism_is_a_request_of_its_own(users: LittleUsers, operator: ChangeExecutor) -> None:
     """KRaft refuses two of one user in one request."""
     await do(operator, replace(BOB, mechanisms=BOTH))
     assert users.users["bob"] == dict.fromkeys(BOTH, (4096, NEW))
@@ -112,7 +114,7 @@ async def test_each_mechanism_is_a_request_of_its_own(users: LittleUsers, operat
     assert [api for api, _ in users.admin.link.changes] == [ALTER] * 4
 
 
-async def test_one_of_two_mechanisms_is_refused(users: LittleUsers, operator: Operator) -> None:
+async def test_one_of_two_mechanisms_is_refused(users: LittleUsers, operator: ChangeExecutor) -> None:
     users.refused = "SCRAM-SHA-512"
     outcome = await do(operator, replace(BOB, mechanisms=BOTH))
     assert outcome.state is OutcomeState.INCOMPLETE
@@ -121,7 +123,7 @@ async def test_one_of_two_mechanisms_is_refused(users: LittleUsers, operator: Op
         await do(operator, replace(BOB, mechanisms=("SCRAM-SHA-512",)))
 
 
-async def test_a_user_and_one_mechanism_are_deleted(users: LittleUsers, operator: Operator) -> None:
+async def test_a_user_and_one_mechanism_are_deleted(users: LittleUsers, operator: ChangeExecutor) -> None:
     await do(operator, replace(ANN, mechanisms=BOTH))
     plan = await operator.plan(DeleteUser("ann", ("SCRAM-SHA-256",)))
     assert plan.facts == ("SCRAM-SHA-256   8,192 iterations   → deleted",)
@@ -143,7 +145,7 @@ async def test_a_user_and_one_mechanism_are_deleted(users: LittleUsers, operator
     ],
 )
 async def test_who_is_not_there_is_not_deleted(
-    users: LittleUsers, operator: Operator, change: Change, why: str
+    users: LittleUsers, operator: ChangeExecutor, change: Change, why: str
 ) -> None:
     with pytest.raises(RequestError) as caught:
         await operator.plan(change)
@@ -152,7 +154,7 @@ async def test_who_is_not_there_is_not_deleted(
 
 @pytest.mark.parametrize("change", [BOB, ANN, DeleteUser("ann")], ids=["new", "password", "delete"])
 async def test_somebody_was_quicker(
-    users: LittleUsers, operator: Operator, change: SetUser | DeleteUser
+    users: LittleUsers, operator: ChangeExecutor, change: SetUser | DeleteUser
 ) -> None:
     plan = await operator.plan(change)
     users.users[change.user] = {"SCRAM-SHA-512": (4096, OLD)}
@@ -165,7 +167,7 @@ async def test_somebody_was_quicker(
     "change", [BOB, replace(ANN, iterations=4096), DeleteUser("ann")], ids=["new", "iterations", "delete"]
 )
 async def test_a_lost_answer_is_made_up_for_by_what_is_there(
-    users: LittleUsers, operator: Operator, change: Change
+    users: LittleUsers, operator: ChangeExecutor, change: Change
 ) -> None:
     users.admin.link.breaks = {ALTER}
     outcome = await do(operator, change)
@@ -173,18 +175,18 @@ async def test_a_lost_answer_is_made_up_for_by_what_is_there(
 
 
 async def test_a_password_that_may_be_replaced_is_never_told_as_done(
-    users: LittleUsers, operator: Operator
+    users: LittleUsers, operator: ChangeExecutor
 ) -> None:
     """It looks the same with the old one."""
     users.admin.link.breaks = {ALTER}
     with pytest.raises(
-        UnknownOutcome, match=r"whether the password of ann was set\. It is safe to set it again"
+        UnknownOutcomeError, match=r"whether the password of ann was set\. It is safe to set it again"
     ):
         await do(operator, ANN)
 
 
 async def test_what_was_refused_is_told_beside_a_lost_answer(
-    users: LittleUsers, operator: Operator, monkeypatch: pytest.MonkeyPatch
+    users: LittleUsers, operator: ChangeExecutor, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Of two mechanisms."""
     users.users["ann"] = dict.fromkeys(BOTH, (8192, OLD))
@@ -193,15 +195,19 @@ async def test_what_was_refused_is_told_beside_a_lost_answer(
     async def request(api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         answer = await own(api_key, version, body, is_flexible=is_flexible)
         if api_key == ALTER and len(users.admin.link.changes) == 1:
-            raise ConnectionBroke("one:9092 closed the connection")
+            raise ConnectionLostError("one:9092 closed the connection")
         return answer
 
     monkeypatch.setattr(users.admin.link, "request", request)
-    with pytest.raises(UnknownOutcome, match=r"is unknown.*SCRAM-SHA-512: ann was not changed: unacceptable"):
+    with pytest.raises(
+        UnknownOutcomeError, match=r"is unknown.*SCRAM-SHA-512: ann was not changed: unacceptable"
+    ):
         await do(operator, ANN)
 
 
-async def test_a_name_is_written_as_rules_and_shells_take_it(users: LittleUsers, operator: Operator) -> None:
+async def test_a_name_is_written_as_rules_and_shells_take_it(
+    users: LittleUsers, operator: ChangeExecutor
+) -> None:
     warnings = (await operator.plan(replace(BOB, user="User:bob b"))).warnings
     assert warnings[0] == (
         "This user's principal will be User:User:bob b. SCRAM user names normally omit the User: prefix."
@@ -209,15 +215,15 @@ async def test_a_name_is_written_as_rules_and_shells_take_it(users: LittleUsers,
     assert "--allow-principal 'User:User:bob b' …" in warnings[1]
 
 
-async def test_brokers_without_scram_users(operator: Operator) -> None:
+async def test_brokers_without_scram_users(operator: ChangeExecutor) -> None:
     with pytest.raises(
-        NotSupported,
+        NotSupportedError,
         match=r"managing SCRAM users requires Kafka 2\.7 or later \(3\.5 or later with KRaft\)",
     ):
         await operator.plan(BOB)
 
 
-async def test_no_right(users: LittleUsers, operator: Operator) -> None:
+async def test_no_right(users: LittleUsers, operator: ChangeExecutor) -> None:
     users.errors[ALTER] = (31, None)
     with pytest.raises(AuthorizationError, match="Requires Alter on Cluster"):
         await do(operator, BOB)
@@ -234,6 +240,6 @@ async def test_no_right(users: LittleUsers, operator: Operator) -> None:
         DeleteUser("ann", ("PLAIN",)),
     ],
 )
-async def test_what_cannot_be(operator: Operator, bad: Change) -> None:
+async def test_what_cannot_be(operator: ChangeExecutor, bad: Change) -> None:
     with pytest.raises(ConfigError):
         await operator.plan(bad)

@@ -14,13 +14,17 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
-    ConnectFailed,
-    ConnectionBroke,
+    ConnectError,
+    ConnectionLostError,
     ConnectStep,
     NoResponseError,
-    UnknownOutcome,
+    UnknownOutcomeError,
 )
-from ktui.adapters.records.decoding.registry_client import Declined, Failed, Unanswered
+from ktui.adapters.records.decoding.registry_client import (
+    RegistryError,
+    RegistryRejectedError,
+    RegistryResponseLostError,
+)
 from tests.adapters.changes.answering_link import QUESTIONS
 from tests.adapters.changes.examples import CONNECT, REGISTRY
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -73,7 +77,7 @@ class Faults:
             own = getattr(self.admin, name)
             setattr(self.admin, name, self._around(own, is_change=name in _CHANGING, refuse=self._say_no))
         writer = self.admin.writer_made
-        for name, lost in (("start", NoResponseError), ("put", UnknownOutcome)):
+        for name, lost in (("start", NoResponseError), ("put", UnknownOutcomeError)):
             own = getattr(writer, name)
             setattr(writer, name, self._around(own, is_change=name == "put", lost=lost))
         link = self.admin.link
@@ -116,7 +120,7 @@ class Faults:
         *,
         is_change: bool,
         refuse: Callable[..., Awaitable[Any]] | None = None,
-        lost: type[AdapterError] = ConnectionBroke,
+        lost: type[AdapterError] = ConnectionLostError,
     ) -> Callable[..., Awaitable[Any]]:
         async def step(*args: Any, **named: Any) -> Any:
             changes = is_change and not named.get("validate_only")
@@ -142,7 +146,7 @@ class Faults:
                 case Fault.REFUSED:
                     raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs a right")
                 case Fault.DEAD:
-                    raise ConnectFailed("one:9092", ConnectStep.CONNECT, "connection refused")
+                    raise ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
             raise lost("one:9092 closed the connection")
 
         return step
@@ -188,10 +192,10 @@ class Faults:
                 case Fault.LATE:
                     asyncio.get_running_loop().call_later(LATE_S, lambda: own(*args, **named))
                 case Fault.REFUSED:
-                    raise Declined("HTTP 403", "not for you")
+                    raise RegistryRejectedError("HTTP 403", "not for you")
                 case Fault.DEAD:
-                    raise Failed("connection refused", is_silent=True)
-            raise Unanswered("no answer")
+                    raise RegistryError("connection refused", is_silent=True)
+            raise RegistryResponseLostError("no answer")
 
         return step
 

@@ -18,20 +18,20 @@ import pytest
 from ktui.adapters.changes import endings
 from ktui.adapters.changes import operator as gate
 from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.endings import Evidence
+from ktui.adapters.changes.endings import ChangeEvidence
 from ktui.adapters.changes.operations.alter_config import AlterConfig
-from ktui.adapters.changes.operations.produce import Produce, Tally
+from ktui.adapters.changes.operations.produce import Produce, ProduceProgress
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.operations.set_user import SetUser
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.plan import Outcome, OutcomeState, Plan
-from ktui.adapters.changes.reassignments.throttle import CLEAR
-from ktui.adapters.changes.registry import BY_NAME
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
+from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.users.credentials import MECHANISMS
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import AdapterError, GuardRefused, RequestError, UnknownOutcome
+from ktui.adapters.common.errors import AdapterError, GuardError, RequestError, UnknownOutcomeError
 from ktui.adapters.common.secret import Secret
 from tests.adapters.changes.examples import EXAMPLES, Example
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -39,9 +39,9 @@ from tests.adapters.changes.little_users import NEW
 from tests.adapters.changes.outcomes.faults import Fault, Faults
 from tests.support.virtual_time import run_virtual
 
-PATIENCE = Patience(6.0, 0.5)
+PATIENCE = WaitPolicy(6.0, 0.5)
 CASES = {
-    **{name: EXAMPLES[name] for name in BY_NAME},
+    **{name: EXAMPLES[name] for name in OPERATIONS_BY_NAME},
     "reassign with a throttle": Example(Reassign({("orders", 0): (2, 3)}, throttle=5_000)),
     "alter-config of all brokers": Example(AlterConfig(ConfigOwner.all_brokers(), {"num.io.threads": "9"})),
     "set-user by both mechanisms": Example(
@@ -64,15 +64,15 @@ class Run:
     faults: Faults
 
 
-def stand(name: str, folder: Path) -> tuple[Operator, Change, FakeAdmin]:
+def stand(name: str, folder: Path) -> tuple[ChangeExecutor, Change, FakeAdmin]:
     """A cluster that the example of this kind fits to."""
     example, admin = CASES[name], FakeAdmin()
     example.prepare(admin)
-    paths = Paths(folder / "audit", folder / "deleted")
+    paths = ChangePaths(folder / "audit", folder / "deleted")
     change = example.change
     if isinstance(change, Produce):
-        change = replace(change, tally=Tally())
-    return Operator(admin, ConnectionConfig(), paths=paths, patience=PATIENCE), change, admin
+        change = replace(change, tally=ProduceProgress())
+    return ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=PATIENCE), change, admin
 
 
 async def run(name: str, folder: Path, at: Mapping[int, Fault], after: str) -> Run:
@@ -82,19 +82,19 @@ async def run(name: str, folder: Path, at: Mapping[int, Fault], after: str) -> R
     faults = Faults(admin, at)
     before = faults.truth()
     faults.begin()
-    judged: list[Evidence] = []
+    judged: list[ChangeEvidence] = []
 
-    def judge(evidence: Evidence) -> Outcome:
+    def judge(evidence: ChangeEvidence) -> ChangeOutcome:
         judged.append(evidence)
-        return endings.ended(evidence)
+        return endings.evaluate_evidence(evidence)
 
     try:
-        with patch.object(gate, "ended", judge):
+        with patch.object(gate, "evaluate_evidence", judge):
             outcome = await operator.apply(plan, typed=plan.confirmation.expected)
         told, sentence = outcome.state.value, " ".join((outcome.sentence, *outcome.notes))
-    except UnknownOutcome as error:
+    except UnknownOutcomeError as error:
         told, sentence = "unknown", str(error)
-    except (RequestError, GuardRefused) as error:
+    except (RequestError, GuardError) as error:
         told, sentence = "refused", str(error)
     except AdapterError as error:
         told, sentence = "not sent", str(error)
@@ -110,7 +110,7 @@ def wrongs(one: Run) -> Iterator[str]:
         yield "told as done"
     if one.told not in ("refused", "not sent") and not one.is_judged:
         yield f"told as {one.told} by the operation itself"
-    is_owned_up = CLEAR in one.sentence  # How to end a throttle that was left.
+    is_owned_up = CLEAR_THROTTLE_COMMAND in one.sentence  # How to end a throttle that was left.
     if one.told in ("refused", "not sent") and one.is_touched and not is_owned_up:
         yield f"told as {one.told}, but changed"
     if one.told in (OutcomeState.INCOMPLETE, OutcomeState.QUEUED) and not one.is_touched:
@@ -187,7 +187,7 @@ def test_many_faults_at_once(trials: Trials) -> None:
 OWNS_UP = re.compile(r"unknown|cannot be|Cannot (check|determine)|could not|not authorized|did not")
 
 
-async def planned(name: str, folder: Path, at: Mapping[int, Fault]) -> tuple[Plan | None, int]:
+async def planned(name: str, folder: Path, at: Mapping[int, Fault]) -> tuple[ChangePlan | None, int]:
     """With these faults while it is planned; None: there is no plan then. And how many steps it took."""
     operator, change, admin = stand(name, folder)
     faults = Faults(admin, at)
@@ -218,6 +218,6 @@ def test_a_plan_that_lacks_something_says_so(
     assert not wrong, "\n".join(wrong)
 
 
-def _said(plan: Plan) -> list[str]:
-    """In words. Its `Impact` says by None what is not known."""
+def _said(plan: ChangePlan) -> list[str]:
+    """In words. Its `TopicImpact` says by None what is not known."""
     return [plan.request, plan.undo, *plan.facts, *plan.warnings]

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.changes.reassignments.move_file import read_moves
+from ktui.adapters.changes.reassignments.move_file import read_reassignment_file
 from ktui.adapters.common.errors import ConfigError
 
 
@@ -24,7 +24,7 @@ def written(tmp_path: Path, document: object) -> Path:
 
 def test_what_kafkas_tool_writes_is_read(tmp_path: Path) -> None:
     rows = [row(log_dirs=["any", "any"]), row(partition=1, replicas=[2])]
-    moves = read_moves(written(tmp_path, {"version": 1, "partitions": rows}))
+    moves = read_reassignment_file(written(tmp_path, {"version": 1, "partitions": rows}))
     assert moves == {("orders", 0): (1, 2), ("orders", 1): (2,)}
 
 
@@ -33,9 +33,12 @@ def test_the_file_for_the_way_back_is_read_and_its_directories_are_left_to_the_b
 ) -> None:
     told: list[str] = []
     rows = [row(log_dirs=["/data/disk1", "/data/disk2"]), row(partition=1, log_dirs=["any", "any"])]
-    assert read_moves(written(tmp_path, {"partitions": rows}), told.append)[("orders", 0)] == (1, 2)
+    assert read_reassignment_file(written(tmp_path, {"partitions": rows}), told.append)[("orders", 0)] == (
+        1,
+        2,
+    )
     assert [sentence.partition(":")[0] for sentence in told] == ["log_dirs in the file is ignored"]
-    assert read_moves(written(tmp_path, {"partitions": rows[1:]}), told.append)
+    assert read_reassignment_file(written(tmp_path, {"partitions": rows[1:]}), told.append)
     assert len(told) == 1
 
 
@@ -45,7 +48,7 @@ def test_all_that_generate_prints_is_not_one_document(tmp_path: Path) -> None:
     headings = ("Current partition replica assignment", "Proposed partition reassignment configuration")
     file.write_text("\n".join(f"{heading}\n{document}\n" for heading in headings))
     with pytest.raises(ConfigError, match='Keep only the JSON below "Proposed partition reassignment conf'):
-        read_moves(file)
+        read_reassignment_file(file)
 
 
 @pytest.mark.parametrize(
@@ -62,7 +65,7 @@ def test_all_that_generate_prints_is_not_one_document(tmp_path: Path) -> None:
 )
 def test_entries_that_cannot_be_carried_out(tmp_path: Path, wrong: dict[str, Any], why: str) -> None:
     with pytest.raises(ConfigError, match=why):
-        read_moves(written(tmp_path, {"partitions": [row(partition=1), row(**wrong)]}))
+        read_reassignment_file(written(tmp_path, {"partitions": [row(partition=1), row(**wrong)]}))
 
 
 @pytest.mark.parametrize(
@@ -76,7 +79,7 @@ def test_entries_that_cannot_be_carried_out(tmp_path: Path, wrong: dict[str, Any
 )
 def test_other_files(tmp_path: Path, document: object, why: str) -> None:
     with pytest.raises(ConfigError, match=why):
-        read_moves(written(tmp_path, document))
+        read_reassignment_file(written(tmp_path, document))
 
 
 def test_a_name_that_stands_twice_in_an_entry(tmp_path: Path) -> None:
@@ -87,4 +90,4 @@ def test_a_name_that_stands_twice_in_an_entry(tmp_path: Path) -> None:
     with pytest.raises(
         ConfigError, match=r'moves\.json: "replicas" appears twice in {"topic": "orders", "part'
     ):
-        read_moves(file)
+        read_reassignment_file(file)

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from ktui.adapters.changes.reassignments import move_throttle
-from ktui.adapters.changes.reassignments.move_throttle import Ended, MoveThrottle
-from ktui.adapters.changes.reassignments.progress import running_moves
+from ktui.adapters.changes.reassignments.move_throttle import ReassignmentThrottle, ThrottleRemoval
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.reassignments.throttle import (
     FOLLOWER_RATE,
     FOLLOWER_REPLICAS,
@@ -30,8 +30,8 @@ def cluster(admin: FakeAdmin) -> LittleCluster:
     return LittleCluster(admin, topics={"orders": {}})
 
 
-def of(cluster: LittleCluster) -> MoveThrottle:
-    return MoveThrottle(cluster.admin, NOW, MOVES, 1.0)
+def of(cluster: LittleCluster) -> ReassignmentThrottle:
+    return ReassignmentThrottle(cluster.admin, NOW, MOVES, 1.0)
 
 
 async def test_lists_are_set_as_a_whole_and_gone_afterwards(cluster: LittleCluster) -> None:
@@ -39,7 +39,7 @@ async def test_lists_are_set_as_a_whole_and_gone_afterwards(cluster: LittleClust
     await throttle.apply(5000)
     assert cluster.topics["orders"] == {LEADER_REPLICAS: "0:1,0:2", FOLLOWER_REPLICAS: "0:3"}
     assert cluster.brokers == {"1": RATES, "2": RATES, "3": RATES}
-    assert await throttle.remove() == Ended()
+    assert await throttle.remove() == ThrottleRemoval()
     assert cluster.topics == {"orders": {}}
     assert cluster.brokers == {"1": {}, "2": {}, "3": {}}
 
@@ -89,7 +89,7 @@ async def test_the_throttle_of_a_move_that_is_replaced_ends_with_this_one(cluste
     throttle = of(cluster)
     await throttle.apply(5000)
     cluster.moving = {}
-    assert await throttle.remove() == Ended()
+    assert await throttle.remove() == ThrottleRemoval()
     assert not cluster.brokers["1"]
     assert cluster.topics["orders"] == {}
 
@@ -101,12 +101,12 @@ async def test_two_that_begin_together_leave_no_throttle_whichever_ends_first(
     others = ("others", 0)
     moves = {
         ORDERS: of(cluster),
-        others: MoveThrottle(cluster.admin, {others: (1, 2)}, {others: (2, 3)}, 1.0),
+        others: ReassignmentThrottle(cluster.admin, {others: (1, 2)}, {others: (2, 3)}, 1.0),
     }
     for throttle in moves.values():
         await throttle.apply(5000)
     cluster.moving = dict.fromkeys(moves, ((3,), (1,)))
-    running = await running_moves(cluster.admin, 1.0)
+    running = await fetch_reassignments(cluster.admin, 1.0)
     for throttle in moves.values():
         throttle.note_running(running)
     for key in (list(moves)[first], list(moves)[1 - first]):
@@ -118,12 +118,12 @@ async def test_two_that_begin_together_leave_no_throttle_whichever_ends_first(
 async def test_a_throttle_stays_that_of_before_when_others_begin_later(
     cluster: LittleCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(move_throttle, "SAME_MOMENT_S", 0.0)
+    monkeypatch.setattr(move_throttle, "CONCURRENT_START_S", 0.0)
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
     throttle = of(cluster)
     await throttle.apply(5000)
     cluster.moving = {("others", 0): ((3,), (1,))}
-    throttle.note_running(await running_moves(cluster.admin, 1.0))
+    throttle.note_running(await fetch_reassignments(cluster.admin, 1.0))
     cluster.moving = {}
     await throttle.remove()
     assert cluster.brokers["1"] == {LEADER_RATE: "777"}

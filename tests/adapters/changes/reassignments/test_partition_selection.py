@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui.adapters.changes.reassignments.partition_selection import moves_off, moves_to_factor
+from ktui.adapters.changes.reassignments.partition_selection import plan_broker_drain, plan_replication_factor
 from ktui.adapters.client.requests.reassignments import Reassignment
 from tests.tui.builders import broker, kraft, partition, topic
 
@@ -14,15 +14,15 @@ MOVING = kraft(
 
 
 def test_what_is_being_moved_off_a_broker_is_off_it() -> None:
-    assert moves_off(MOVING, 3, None, RUNNING) == {}
-    assert moves_off(MOVING, 2, None, RUNNING) == {("orders", 0): (1, 5, 4)}
+    assert plan_broker_drain(MOVING, 3, None, RUNNING) == {}
+    assert plan_broker_drain(MOVING, 2, None, RUNNING) == {("orders", 0): (1, 5, 4)}
 
 
 def test_a_replica_that_is_on_its_way_out_does_not_count() -> None:
-    assert moves_to_factor(MOVING, ["orders"], 3, RUNNING) == {}
+    assert plan_replication_factor(MOVING, ["orders"], 3, RUNNING) == {}
 
 
 def test_only_the_partitions_with_these_indexes_are_moved() -> None:
     snapshot = kraft([topic("orders", 3), topic("payments", 3)])
-    assert list(moves_to_factor(snapshot, {"orders": (1,)}, 2, {})) == [("orders", 1)]
-    assert len(moves_to_factor(snapshot, ["orders"], 2, {})) == 3
+    assert list(plan_replication_factor(snapshot, {"orders": (1,)}, 2, {})) == [("orders", 1)]
+    assert len(plan_replication_factor(snapshot, ["orders"], 2, {})) == 3

@@ -4,7 +4,11 @@ from collections import Counter
 
 import pytest
 
-from ktui.adapters.changes.reassignments.planner import Brokers, off_broker, with_factor
+from ktui.adapters.changes.reassignments.planner import (
+    CandidateBrokers,
+    assign_off_broker,
+    assign_replication_factor,
+)
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import ConfigError
 
@@ -19,24 +23,24 @@ def rows(*partitions: Partition) -> list[tuple[tuple[str, int], Partition]]:
     return [(("t", index), partition) for index, partition in enumerate(partitions)]
 
 
-def brokers(**load: int) -> Brokers:
-    return Brokers(RACKS, Counter({int(name[1:]): count for name, count in load.items()}))
+def brokers(**load: int) -> CandidateBrokers:
+    return CandidateBrokers(RACKS, Counter({int(name[1:]): count for name, count in load.items()}))
 
 
 def test_a_new_replica_goes_to_another_rack_then_to_the_emptiest_broker() -> None:
-    assert with_factor(rows(row(1)), 2, brokers(b2=5, b5=1, b3=9, b6=9)) == {("t", 0): (1, 5)}
-    assert with_factor(rows(row(1, 2)), 3, brokers(b3=1)) == {("t", 0): (1, 2, 6)}
+    assert assign_replication_factor(rows(row(1)), 2, brokers(b2=5, b5=1, b3=9, b6=9)) == {("t", 0): (1, 5)}
+    assert assign_replication_factor(rows(row(1, 2)), 3, brokers(b3=1)) == {("t", 0): (1, 2, 6)}
 
 
 def test_what_is_planned_counts_as_load() -> None:
-    moves = with_factor(rows(row(1), row(1), row(1), row(1)), 2, brokers())
+    moves = assign_replication_factor(rows(row(1), row(1), row(1), row(1)), 2, brokers())
     assert [new[1] for new in moves.values()] == [2, 3, 5, 6]
 
 
 def test_the_replica_to_go_is_out_of_sync_or_of_a_rack_that_has_more_and_rather_not_the_preferred() -> None:
-    assert with_factor(rows(row(1, 2, 3, isr=(1, 3))), 2, brokers()) == {("t", 0): (1, 3)}
-    assert with_factor(rows(row(1, 4, 2)), 2, brokers()) == {("t", 0): (1, 2)}
-    assert with_factor(rows(row(3, 2, 1)), 1, brokers()) == {("t", 0): (3,)}
+    assert assign_replication_factor(rows(row(1, 2, 3, isr=(1, 3))), 2, brokers()) == {("t", 0): (1, 3)}
+    assert assign_replication_factor(rows(row(1, 4, 2)), 2, brokers()) == {("t", 0): (1, 2)}
+    assert assign_replication_factor(rows(row(3, 2, 1)), 1, brokers()) == {("t", 0): (3,)}
 
 
 @pytest.mark.parametrize(
@@ -47,72 +51,72 @@ def test_the_replica_to_go_is_out_of_sync_or_of_a_rack_that_has_more_and_rather_
 def test_a_dead_preferred_leader_goes_before_replicas_in_sync(
     isr: tuple[int, ...], factor: int, left: tuple[int, ...]
 ) -> None:
-    up = Brokers({broker: rack for broker, rack in RACKS.items() if broker != 1})
-    assert with_factor(rows(row(1, 2, 3, isr=isr)), factor, up) == {("t", 0): left}
+    up = CandidateBrokers({broker: rack for broker, rack in RACKS.items() if broker != 1})
+    assert assign_replication_factor(rows(row(1, 2, 3, isr=isr)), factor, up) == {("t", 0): left}
 
 
 def test_what_has_the_factor_already_stays() -> None:
-    assert with_factor(rows(row(3, 1), row(2)), 2, brokers()) == {("t", 1): (2, 1)}
+    assert assign_replication_factor(rows(row(3, 1), row(2)), 2, brokers()) == {("t", 1): (2, 1)}
 
 
 def test_more_replicas_than_brokers() -> None:
     with pytest.raises(ConfigError, match=r"the number of brokers that are up \(6\)"):
-        with_factor(rows(row(1)), 7, brokers())
+        assign_replication_factor(rows(row(1)), 7, brokers())
     with pytest.raises(ConfigError):
-        with_factor(rows(row(1)), 0, brokers())
+        assign_replication_factor(rows(row(1)), 0, brokers())
 
 
 def test_off_a_broker_its_place_in_the_order_is_taken() -> None:
-    moves = off_broker(rows(row(1, 2, 3), row(4, 2, 3), row(2, 1)), 1, brokers(b4=3))
+    moves = assign_off_broker(rows(row(1, 2, 3), row(4, 2, 3), row(2, 1)), 1, brokers(b4=3))
     assert moves == {("t", 0): (4, 2, 3), ("t", 2): (2, 3)}
 
 
 def test_off_a_broker_that_is_down_and_unknown_by_rack() -> None:
-    assert off_broker(rows(row(9, 1)), 9, brokers()) == {("t", 0): (2, 1)}
+    assert assign_off_broker(rows(row(9, 1)), 9, brokers()) == {("t", 0): (2, 1)}
 
 
 def test_nobody_left_to_take_it() -> None:
     with pytest.raises(ConfigError, match="t needs 2 replicas, but only 1 broker remains without broker 1"):
-        off_broker(rows(row(1, 2)), 1, Brokers({1: None, 2: None}))
+        assign_off_broker(rows(row(1, 2)), 1, CandidateBrokers({1: None, 2: None}))
     many = [*rows(row(1, 2, 3)), (("u", 0), row(3, 2, 1)), (("free", 0), row(1, 2))]
     with pytest.raises(
         ConfigError, match="2 topics need 3 replicas, but only 2 brokers remain without broker 1"
     ):
-        off_broker(many, 1, Brokers({1: None, 2: None, 3: None}))
+        assign_off_broker(many, 1, CandidateBrokers({1: None, 2: None, 3: None}))
 
 
 def test_every_plan_is_a_valid_assignment() -> None:
     state = brokers()
     many = rows(*(row(1 + i % 6, 1 + (i + 1) % 6) for i in range(60)))
-    for moves in (with_factor(many, 3, state), off_broker(many, 2, state)):
+    for moves in (assign_replication_factor(many, 3, state), assign_off_broker(many, 2, state)):
         for new in moves.values():
             assert len(set(new)) == len(new)
             assert set(new) <= set(RACKS)
-    threes = with_factor(many, 3, brokers())
+    threes = assign_replication_factor(many, 3, brokers())
     assert all(len({RACKS[broker] for broker in new}) == 3 for key, new in threes.items())
 
 
 def test_large_replicas_go_where_the_fewest_bytes_are_and_small_ones_by_number() -> None:
     mib = 1 << 20
     stored = Counter({1: 500 * mib, 2: 30 * mib, 3: 90 * mib})
-    takers = Brokers(dict.fromkeys((1, 2, 3)), Counter({1: 3, 2: 40, 3: 5}), stored)
-    moves = off_broker(
+    takers = CandidateBrokers(dict.fromkeys((1, 2, 3)), Counter({1: 3, 2: 40, 3: 5}), stored)
+    moves = assign_off_broker(
         rows(row(1), row(1), row(1)), 1, takers, {"t": {0: 200 * mib, 1: 290 * mib, 2: 4 * mib}}
     )
     assert list(moves.values()) == [(2,), (3,), (3,)]
 
 
 def test_without_the_bytes_of_all_brokers_replicas_are_counted() -> None:
-    takers = Brokers(dict.fromkeys((1, 2, 3)), Counter({1: 2, 2: 40, 3: 5}))
-    moves = off_broker(rows(row(1), row(1)), 1, takers, {"t": {0: 1 << 30, 1: 1 << 30}})
+    takers = CandidateBrokers(dict.fromkeys((1, 2, 3)), Counter({1: 2, 2: 40, 3: 5}))
+    moves = assign_off_broker(rows(row(1), row(1)), 1, takers, {"t": {0: 1 << 30, 1: 1 << 30}})
     assert list(moves.values()) == [(3,), (3,)]
 
 
 def test_a_large_replica_passes_over_a_small_disk() -> None:
     gib = 1 << 30
     stored = Counter({1: 500 * gib, 2: 80 * gib, 3: 400 * gib})
-    takers = Brokers(dict.fromkeys((1, 2, 3)), Counter(), stored, {2: 15 * gib, 3: 900 * gib})
-    moves = off_broker(rows(row(1), row(1)), 1, takers, {"t": {0: 10 * gib, 1: 10 * gib}})
+    takers = CandidateBrokers(dict.fromkeys((1, 2, 3)), Counter(), stored, {2: 15 * gib, 3: 900 * gib})
+    moves = assign_off_broker(rows(row(1), row(1)), 1, takers, {"t": {0: 10 * gib, 1: 10 * gib}})
     assert list(moves.values()) == [(2,), (3,)]
-    tight = Brokers(takers.racks, Counter(), stored, {2: -10 * gib, 3: 40 * gib})
-    assert off_broker(rows(row(1)), 1, tight, {"t": {0: 50 * gib}}) == {("t", 0): (3,)}
+    tight = CandidateBrokers(takers.racks, Counter(), stored, {2: -10 * gib, 3: 40 * gib})
+    assert assign_off_broker(rows(row(1)), 1, tight, {"t": {0: 50 * gib}}) == {("t", 0): (3,)}

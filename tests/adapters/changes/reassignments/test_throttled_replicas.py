@@ -4,7 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.changes.reassignments.throttled_replicas import is_damaged, kept_after, merged, without
+from ktui.adapters.changes.reassignments.throttled_replicas import (
+    add_entries,
+    entries_to_keep,
+    has_empty_entry,
+    remove_entries,
+)
 
 
 @pytest.mark.parametrize(
@@ -19,22 +24,22 @@ from ktui.adapters.changes.reassignments.throttled_replicas import is_damaged, k
     ],
 )
 def test_entries_are_added_to_what_is_there(now: str | None, after: str) -> None:
-    assert merged(now, ("0:1", "0:2")) == after
+    assert add_entries(now, ("0:1", "0:2")) == after
 
 
 @pytest.mark.parametrize(
     ("now", "after"), [("0:1,5:1", "5:1"), ("0:1", None), (None, None), ("*", "*"), (",5:1", "5:1")]
 )
 def test_entries_are_taken_away_again(now: str | None, after: str | None) -> None:
-    assert without(now, {"0:1"}) == after
+    assert remove_entries(now, {"0:1"}) == after
 
 
 @pytest.mark.parametrize(
     ("value", "is_so"), [(",0:1", True), ("0:1,,0:2", True), ("0:1,0:2", False), ("*", False), ("", False)]
 )
 def test_a_list_with_an_empty_entry_is_damaged(value: str, is_so: bool) -> None:
-    assert is_damaged(value) is is_so
+    assert has_empty_entry(value) is is_so
 
 
 def test_entries_of_a_move_that_is_replaced_do_not_stay() -> None:
-    assert kept_after("0:1,10:1", "orders", {("orders", 0), ("others", 10)}) == {"10:1"}
+    assert entries_to_keep("0:1,10:1", "orders", {("orders", 0), ("others", 10)}) == {"10:1"}

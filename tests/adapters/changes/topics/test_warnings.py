@@ -2,14 +2,14 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.changes.admin import Defaults
+from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.spec import CreateTopic
 from ktui.adapters.changes.topics.warnings import create_warnings
 
 
 def about_min_isr(factor: int, min_isr: int, *, is_strict: bool) -> list[str]:
     spec = CreateTopic("a", 1, factor, {"min.insync.replicas": str(min_isr)})
-    told = create_warnings(spec, Defaults(), (1, 2, 3), is_strict=is_strict)
+    told = create_warnings(spec, TopicDefaults(), (1, 2, 3), is_strict=is_strict)
     return [sentence for sentence in told if sentence.startswith("min.insync.replicas")]
 
 

@@ -8,8 +8,8 @@ import pytest
 from aiokafka.record.default_records import DefaultRecordBatch
 
 from ktui.adapters.client.batches.builder import BatchBuilder, ProducerId
-from ktui.adapters.client.batches.plain_records import plain_records
-from ktui.adapters.client.batches.walk import walk
+from ktui.adapters.client.batches.plain_records import read_plain_records
+from ktui.adapters.client.batches.walk import parse_batches
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.records.writing.record_sizes import batch_size
 
@@ -52,7 +52,9 @@ def test_the_name_of_a_header_keeps_bytes_that_are_no_text() -> None:
     record = NewRecord(b"v", headers=(("\udcff", b"1"),))
     data = batch_of(record).build(ProducerId(7, 0), 0, is_transactional=False)
     assert len(data) == batch_size(record)
-    assert [one.headers for one in plain_records(data, walk(data, 0, len(data))[0])] == [[*record.headers]]
+    assert [one.headers for one in read_plain_records(data, parse_batches(data, 0, len(data))[0])] == [
+        [*record.headers]
+    ]
 
 
 def test_a_full_batch_accepts_no_more_but_an_empty_one_accepts_anything() -> None:

@@ -10,11 +10,17 @@ from typing import Any
 import cramjam
 import pytest
 
-from ktui.adapters.client.batches.compiled_reader import CHUNK, body_of, chunks_of, first_keys, is_intact
-from ktui.adapters.client.batches.plain_records import plain_records
-from ktui.adapters.client.batches.walk import HEADER_BYTES, walk
+from ktui.adapters.client.batches.compiled_reader import (
+    RECORDS_PER_CHUNK,
+    decompress_records,
+    first_keys,
+    is_intact,
+    iter_record_chunks,
+)
+from ktui.adapters.client.batches.plain_records import read_plain_records
+from ktui.adapters.client.batches.walk import HEADER_BYTES, parse_batches
 from ktui.adapters.client.protocol.compression import decompress
-from ktui.adapters.common.errors import AdapterError, NotSupported, ProtocolError
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, ProtocolError
 from tests.adapters.records.reading.made_batches import Made, batch, legacy, oracle, signed, some_records
 
 CODECS = range(5)
@@ -22,10 +28,10 @@ CODECS = range(5)
 
 def read(data: bytes) -> list[Made]:
     found = []
-    for one in walk(data, 0, len(data)):
+    for one in parse_batches(data, 0, len(data)):
         assert is_intact(data, one)
         if not one.is_control:
-            for chunk in chunks_of(data, one):
+            for chunk in iter_record_chunks(data, one):
                 found += [
                     Made(
                         r.offset, -1 if r.timestamp is None else r.timestamp, r.key, r.value, list(r.headers)
@@ -73,24 +79,28 @@ def test_as_the_oracle_reads_it(seed: int) -> None:
 def test_header_and_body(codec: int) -> None:
     records = some_records(random.Random(codec), 100, 5_001)
     data = batch(records, codec=codec, base=90, last=9_000_000)
-    (one,) = walk(data, 0, len(data))
+    (one,) = parse_batches(data, 0, len(data))
     assert (one.base_offset, one.last_offset, one.records, one.codec) == (90, 9_000_000, 5_001, codec)
-    assert [len(chunk) for chunk in chunks_of(data, one)] == [CHUNK, CHUNK, 5_001 - 2 * CHUNK]
+    assert [len(chunk) for chunk in iter_record_chunks(data, one)] == [
+        RECORDS_PER_CHUNK,
+        RECORDS_PER_CHUNK,
+        5_001 - 2 * RECORDS_PER_CHUNK,
+    ]
     assert first_keys(data, one, None, 7) == [record.key for record in records[:7]]
     if codec:
-        plain = data[:HEADER_BYTES] + body_of(data, one)
-        assert list(chunks_of(data, one, body_of(data, one)))
+        plain = data[:HEADER_BYTES] + decompress_records(data, one)
+        assert list(iter_record_chunks(data, one, decompress_records(data, one)))
     else:
         plain = data
-    slowly = [Made(*record[:2], *record[3:]) for record in plain_records(plain, one)]
+    slowly = [Made(*record[:2], *record[3:]) for record in read_plain_records(plain, one)]
     assert slowly == records
 
 
 def test_a_multiple_of_the_chunk_ends() -> None:
-    records = some_records(random.Random(1), 0, CHUNK)
+    records = some_records(random.Random(1), 0, RECORDS_PER_CHUNK)
     data = batch(records)
-    (one,) = walk(data, 0, len(data))
-    assert [len(chunk) for chunk in chunks_of(data, one)] == [CHUNK]
+    (one,) = parse_batches(data, 0, len(data))
+    assert [len(chunk) for chunk in iter_record_chunks(data, one)] == [RECORDS_PER_CHUNK]
 
 
 def test_a_header_that_is_not_text() -> None:
@@ -99,8 +109,8 @@ def test_a_header_that_is_not_text() -> None:
     at = data.index(b"name")
     data[at : at + 4] = b"\xff\xfen\x00"
     whole = signed(data)
-    (one,) = walk(whole, 0, len(whole))
-    found = [record for chunk in chunks_of(whole, one) for record in chunk]
+    (one,) = parse_batches(whole, 0, len(whole))
+    found = [record for chunk in iter_record_chunks(whole, one) for record in chunk]
     assert [record.offset for record in found] == list(range(6))
     ((name, value),) = found[3].headers
     assert (name.encode("utf-8", "surrogateescape"), value) == (b"\xff\xfen\x00", b"x")
@@ -110,7 +120,7 @@ def test_a_header_that_is_not_text() -> None:
 def test_lz4_of_the_oldest_format() -> None:
     """Its frames have a checksum of their own, as Kafka's clients of that time and librdkafka write it."""
     messages = b"".join(legacy([Made(n, -1, b"k", b"lz4-" * n, [])], magic=0) for n in range(40))
-    positions = [one.start for one in walk(messages, 0, len(messages))]
+    positions = [one.start for one in parse_batches(messages, 0, len(messages))]
     numbered = bytearray(messages)
     for offset, at in enumerate(positions):
         struct.pack_into(">q", numbered, at, offset)
@@ -118,9 +128,9 @@ def test_lz4_of_the_oldest_format() -> None:
     frame[6] ^= 0x55
     body = struct.pack(">bbii", 0, 3, -1, len(frame)) + frame
     data = struct.pack(">qiI", 39, 4 + len(body), zlib.crc32(body)) + body
-    (one,) = walk(data, 0, len(data))
+    (one,) = parse_batches(data, 0, len(data))
     assert is_intact(data, one)
-    found = [(raw.offset, raw.value) for chunk in chunks_of(data, one) for raw in chunk]
+    found = [(raw.offset, raw.value) for chunk in iter_record_chunks(data, one) for raw in chunk]
     assert found == [(n, b"lz4-" * n) for n in range(40)]
 
 
@@ -129,7 +139,7 @@ def test_a_flipped_bit_is_noticed() -> None:
         batch(some_records(random.Random(2), 0, 20)),
         legacy([Made(0, 1, b"k", b"v" * 50, [])], magic=1),
     ):
-        (one,) = walk(made, 0, len(made))
+        (one,) = parse_batches(made, 0, len(made))
         assert is_intact(made, one)
         broken = bytearray(made)
         broken[-3] ^= 0x10
@@ -153,7 +163,10 @@ def test_malformed_bytes_are_bad_answers(seed: int) -> None:
 
 def read_unchecked(data: bytes) -> int:
     return sum(
-        len(chunk) for one in walk(data, 0, len(data)) if one.codec == 0 for chunk in chunks_of(data, one)
+        len(chunk)
+        for one in parse_batches(data, 0, len(data))
+        if one.codec == 0
+        for chunk in iter_record_chunks(data, one)
     )
 
 
@@ -161,11 +174,11 @@ def test_lengths_that_cannot_be() -> None:
     data = bytearray(batch(some_records(random.Random(3), 0, 2)))
     struct.pack_into(">i", data, 8, 3)
     with pytest.raises(ProtocolError):
-        walk(bytes(data), 0, len(data))
+        parse_batches(bytes(data), 0, len(data))
     data = bytearray(batch(some_records(random.Random(3), 0, 2)))
     struct.pack_into(">i", data, 57, -2)
     with pytest.raises(ProtocolError):
-        walk(bytes(data), 0, len(data))
+        parse_batches(bytes(data), 0, len(data))
 
 
 def test_snappy_with_and_without_frames() -> None:
@@ -183,7 +196,7 @@ def test_snappy_with_and_without_frames() -> None:
 
 
 def test_codecs_that_are_not_known() -> None:
-    with pytest.raises(NotSupported, match="codec 6"):
+    with pytest.raises(NotSupportedError, match="codec 6"):
         decompress(6, memoryview(b"x"))
     for codec in (1, 3, 4):
         with pytest.raises(ProtocolError):

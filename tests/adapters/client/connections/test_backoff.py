@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.client.connections.backoff import Backoff
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep
+from ktui.adapters.common.errors import ConnectError, ConnectStep
 
-SILENT = ConnectFailed("h:1", ConnectStep.CONNECT, "no response within 3 s")
-REFUSED = ConnectFailed("h:1", ConnectStep.CONNECT, "connection refused")
+SILENT = ConnectError("h:1", ConnectStep.CONNECT, "no response within 3 s")
+REFUSED = ConnectError("h:1", ConnectStep.CONNECT, "connection refused")
 
 
 class Clock:
@@ -18,7 +18,7 @@ class Clock:
         return self.now
 
 
-def waits(error: ConnectFailed, times: int, jitter: float = 0.5) -> list[float]:
+def waits(error: ConnectError, times: int, jitter: float = 0.5) -> list[float]:
     """How long each of several failures in a row holds, in steps of 10 ms."""
     clock = Clock()
     back_off = Backoff(clock, lambda: jitter)

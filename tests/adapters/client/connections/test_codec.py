@@ -11,11 +11,11 @@ from pathlib import Path
 import pytest
 
 import ktui
-from ktui.adapters.client.connections.codec import ApiKey, agreed_version, codec_of, exchange, supports
+from ktui.adapters.client.connections.codec import ApiKey, exchange, get_codec, negotiate_version, supports
 from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.client.protocol.error_codes import name_of
+from ktui.adapters.client.protocol.error_codes import error_code_name
 from ktui.adapters.client.protocol.response_check import check_lengths
-from ktui.adapters.common.errors import NotSupported, ProtocolError
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 from tests.adapters.client.connections.scripted_link import ScriptedLink, response, scripted
 
 
@@ -30,20 +30,20 @@ async def test_the_highest_common_version(
     offered: tuple[int, int], bounds: tuple[int, int | None], agreed: int
 ) -> None:
     lowest, highest = bounds
-    version = await agreed_version(link(*offered), ApiKey.DESCRIBE_CLUSTER, lowest=lowest, highest=highest)
+    version = await negotiate_version(link(*offered), ApiKey.DESCRIBE_CLUSTER, lowest=lowest, highest=highest)
     assert version == agreed
 
 
 async def test_no_common_version_is_said_in_numbers() -> None:
-    with pytest.raises(NotSupported, match="supports versions 7 to 9, but ktui requires 0 to 2"):
-        await agreed_version(link(7, 9), ApiKey.DESCRIBE_CLUSTER)
-    with pytest.raises(NotSupported):
-        await agreed_version(link(0, 1), ApiKey.DESCRIBE_CLUSTER, lowest=2)
+    with pytest.raises(NotSupportedError, match="supports versions 7 to 9, but ktui requires 0 to 2"):
+        await negotiate_version(link(7, 9), ApiKey.DESCRIBE_CLUSTER)
+    with pytest.raises(NotSupportedError):
+        await negotiate_version(link(0, 1), ApiKey.DESCRIBE_CLUSTER, lowest=2)
 
 
 async def test_an_unknown_request() -> None:
-    with pytest.raises(NotSupported, match="does not support DescribeQuorum"):
-        await agreed_version(link(0, 1), ApiKey.DESCRIBE_QUORUM)
+    with pytest.raises(NotSupportedError, match="does not support DescribeQuorum"):
+        await negotiate_version(link(0, 1), ApiKey.DESCRIBE_QUORUM)
     assert not await supports(link(0, 1), ApiKey.DESCRIBE_QUORUM)
     assert await supports(link(0, 1), ApiKey.DESCRIBE_CLUSTER, 1)
     assert not await supports(link(0, 1), ApiKey.DESCRIBE_CLUSTER, 2)
@@ -89,7 +89,7 @@ SAMPLES = [
 def test_true_answers_pass_and_cut_off_ones_do_not(
     api_key: int, version: int, values: dict[str, object]
 ) -> None:
-    codec, data = codec_of(ApiKey(api_key), version), response(api_key, version, values)
+    codec, data = get_codec(ApiKey(api_key), version), response(api_key, version, values)
     codec.decode(data)
     for end in range(len(data)):
         with pytest.raises(ProtocolError):
@@ -100,7 +100,7 @@ def test_true_answers_pass_and_cut_off_ones_do_not(
 
 @pytest.mark.parametrize(("api_key", "version", "values"), SAMPLES)
 def test_broken_answers_are_refused_or_read(api_key: int, version: int, values: dict[str, object]) -> None:
-    codec, data = codec_of(ApiKey(api_key), version), response(api_key, version, values)
+    codec, data = get_codec(ApiKey(api_key), version), response(api_key, version, values)
     rng = random.Random(api_key)
     refused = 0
     for _ in range(400):
@@ -114,7 +114,7 @@ def test_broken_answers_are_refused_or_read(api_key: int, version: int, values: 
 
 
 def test_a_count_that_cannot_be_does_not_end_the_process() -> None:
-    codec = codec_of(ApiKey.DELETE_TOPICS, 1)
+    codec = get_codec(ApiKey.DELETE_TOPICS, 1)
     with pytest.raises(ProtocolError, match="truncated"):
         codec.decode(bytes(4) + b"\x7f\xff\xff\xff")
 
@@ -122,9 +122,9 @@ def test_a_count_that_cannot_be_does_not_end_the_process() -> None:
 @pytest.mark.parametrize("code", [999, 10_005, -7])
 def test_an_error_code_that_is_not_in_the_list_is_a_code_too(code: int) -> None:
     topic = b"\0\x01a" + code.to_bytes(2, "big", signed=True)
-    answer = codec_of(ApiKey.DELETE_TOPICS, 1).decode(bytes(4) + (1).to_bytes(4, "big") + topic)
+    answer = get_codec(ApiKey.DELETE_TOPICS, 1).decode(bytes(4) + (1).to_bytes(4, "big") + topic)
     assert (answer.responses[0].name, int(answer.responses[0].error_code)) == ("a", code)
-    assert name_of(answer.responses[0].error_code) == f"ERROR_{code}"
+    assert error_code_name(answer.responses[0].error_code) == f"ERROR_{code}"
 
 
 def test_lengths_are_checked_against_the_class() -> None:

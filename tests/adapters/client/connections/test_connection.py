@@ -18,12 +18,12 @@ import pytest
 
 from ktui.adapters.authentication.security import PLAINTEXT
 from ktui.adapters.client.connections import connection, dial
-from ktui.adapters.client.connections.connection import LARGEST_RESPONSE, Connection, ConnectionOpener
+from ktui.adapters.client.connections.connection import MAX_RESPONSE_BYTES, Connection, ConnectionOpener
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.request_frames import API_VERSIONS, RawRequest
 from ktui.adapters.client.connections.resolve import Resolver
 from ktui.adapters.common.addresses import Address, parse_addresses
-from ktui.adapters.common.errors import ConnectFailed, ConnectionBroke, ConnectStep, ProtocolError
+from ktui.adapters.common.errors import ConnectError, ConnectionLostError, ConnectStep, ProtocolError
 from tests.adapters.client.connections.stub import METADATA, Asked, Stub, running, speaking, versions_body
 from tests.support.network.strangers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
@@ -31,9 +31,9 @@ from tests.support.patience import PROCESS_PATIENCE_S
 REQUEST = RawRequest(METADATA, 12, b"question", is_flexible=True)
 
 
-async def failure(address: Address, timeout_s: float = 5) -> ConnectFailed:
+async def failure(address: Address, timeout_s: float = 5) -> ConnectError:
     """The failure to connect."""
-    with pytest.raises(ConnectFailed) as caught:
+    with pytest.raises(ConnectError) as caught:
         await ConnectionOpener(PLAINTEXT).open(address, timeout_s=timeout_s)
     assert str(address) in str(caught.value)
     assert "\n" not in str(caught.value)
@@ -96,7 +96,7 @@ async def test_a_silent_name_server_gets_one_thread_a_name_and_holds_up_no_other
         connection = await connector.open(local, timeout_s=5)
         connection.abort()
         outcomes = await asyncio.gather(*slow, return_exceptions=True)
-    assert {type(outcome) for outcome in outcomes} == {ConnectFailed}
+    assert {type(outcome) for outcome in outcomes} == {ConnectError}
     assert silent_name_server == ["b.silent"]
 
 
@@ -132,7 +132,7 @@ def test_a_silent_name_server_does_not_hold_up_the_exit() -> None:
     program = """
         import asyncio, socket, threading
         from ktui.adapters.common.addresses import Address
-        from ktui.adapters.common.errors import ConnectFailed
+        from ktui.adapters.common.errors import ConnectError
         from ktui.adapters.client.connections.connection import ConnectionOpener
         from ktui.adapters.authentication.security import PLAINTEXT
         socket.getaddrinfo = lambda *args, flags=0, **options: (
@@ -141,7 +141,7 @@ def test_a_silent_name_server_does_not_hold_up_the_exit() -> None:
             asyncio.get_running_loop().slow_callback_duration = 60  # a busy machine is not a fault
             try:
                 await ConnectionOpener(PLAINTEXT).open(Address("black.hole", 1), timeout_s=0.1)
-            except ConnectFailed as error:
+            except ConnectError as error:
                 print(error)
         asyncio.run(main())
     """
@@ -272,13 +272,13 @@ async def test_closed_while_waiting() -> None:
     stub = Stub(closes_at=METADATA)
     async with running(stub):
         connection = await opened(stub)
-        with pytest.raises(ConnectionBroke, match="the listener may require authentication") as caught:
+        with pytest.raises(ConnectionLostError, match="the listener may require authentication") as caught:
             await connection.exchange(REQUEST)
         assert str(stub.address) in str(caught.value)
         assert not connection.is_open
 
 
-@pytest.mark.parametrize("size", [LARGEST_RESPONSE + 1, 0x7FFFFFFF, -5, 0])
+@pytest.mark.parametrize("size", [MAX_RESPONSE_BYTES + 1, 0x7FFFFFFF, -5, 0])
 async def test_a_wild_size_allocates_nothing(size: int) -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.readexactly(4)
@@ -341,11 +341,11 @@ async def test_a_broker_that_has_answered_before_is_not_taken_for_something_else
         await first.exchange(REQUEST)
         second = await opener.open(stub.address, timeout_s=5)
         stub.closes_at = METADATA
-        with pytest.raises(ConnectionBroke) as caught:
+        with pytest.raises(ConnectionLostError) as caught:
             await second.exchange(REQUEST)
         assert str(caught.value) == f"{stub.address}: the connection was closed before the response arrived"
         stub.closes_at = API_VERSIONS
-        with pytest.raises(ConnectFailed) as failed:
+        with pytest.raises(ConnectError) as failed:
             await opener.open(stub.address, timeout_s=5)
         assert failed.value.reason == "the connection was closed"
         first.abort()

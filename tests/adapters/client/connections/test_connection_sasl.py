@@ -15,10 +15,10 @@ import pytest
 from aiokafka.conn import AIOKafkaConnection
 
 from ktui.adapters.authentication import token_source
-from ktui.adapters.authentication.client_properties import read_security, security_of
+from ktui.adapters.authentication.client_properties import parse_security, read_security
 from ktui.adapters.client.connections.connection import Connection, ConnectionOpener
 from ktui.adapters.client.connections.request_frames import RawRequest
-from ktui.adapters.common.errors import ConnectFailed, ConnectionBroke, ConnectStep, LoginRefused
+from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectionLostError, ConnectStep
 from tests.adapters.client.connections.stub import METADATA, Answer, Asked, Stub, running
 
 HANDSHAKE, AUTHENTICATE = 17, 36
@@ -52,14 +52,14 @@ def stub(authenticate: Answer | bytes, handshake: bytes | None = None) -> Stub:
 
 
 async def login(node: Stub, properties: str = PLAIN) -> Connection:
-    return await ConnectionOpener(security_of(properties, "client.properties")).open(
+    return await ConnectionOpener(parse_security(properties, "client.properties")).open(
         node.address, timeout_s=5
     )
 
 
 async def refusal(node: Stub, properties: str = PLAIN) -> str:
     async with running(node):
-        with pytest.raises(ConnectFailed) as caught:
+        with pytest.raises(ConnectError) as caught:
             await login(node, properties)
     assert caught.value.step is ConnectStep.SASL
     assert "s3cret" not in str(caught.value)
@@ -113,7 +113,7 @@ async def test_letters_beyond_ascii_are_tried_as_java_reads_them_too(
     async with running(node := stub(judge)):
         for _ in range(2):
             now[0] += 3600
-            refused = pytest.raises(LoginRefused, match=r"escape each one as \\uXXXX")
+            refused = pytest.raises(AuthenticationError, match=r"escape each one as \\uXXXX")
             with refused if known == "x" else nullcontext():
                 (await connector.open(node.address, timeout_s=5)).abort()
     # The second time what was accepted is sent at once; what was refused is tried once more, not twice.
@@ -178,15 +178,17 @@ async def test_closed_right_after_the_login(monkeypatch: pytest.MonkeyPatch) -> 
     monkeypatch.setattr(AIOKafkaConnection, "_do_sasl_handshake", log_in)
     async with running(node := stub(verdict())):
         connection = await login(node)
-        with pytest.raises(ConnectionBroke, match="the connection was closed before the response arrived"):
+        with pytest.raises(
+            ConnectionLostError, match="the connection was closed before the response arrived"
+        ):
             await connection.exchange(RawRequest(METADATA, 12, b"", is_flexible=True))
 
 
 async def test_silent_during_the_login() -> None:
     node = stub(lambda asked: None)
     async with running(node):
-        with pytest.raises(ConnectFailed) as caught:
-            await ConnectionOpener(security_of(PLAIN, "x")).open(node.address, timeout_s=1)
+        with pytest.raises(ConnectError) as caught:
+            await ConnectionOpener(parse_security(PLAIN, "x")).open(node.address, timeout_s=1)
     assert (caught.value.step, caught.value.reason) == (ConnectStep.SASL, "no response within 1 s")
 
 
@@ -258,7 +260,7 @@ async def test_oauth(endpoint: type[TokenEndpoint], lifetime: bytes, monkeypatch
     endpoint.answer = (200, b'{"access_token": "t1", "expires_in": %s}' % lifetime)
     node = stub(verdict())
     async with running(node):
-        connector = ConnectionOpener(security_of(oauth(endpoint.url), "x"))
+        connector = ConnectionOpener(parse_security(oauth(endpoint.url), "x"))
         for _ in range(2):
             (await connector.open(node.address, timeout_s=5)).abort()
     assert endpoint.asked == [("Basic bWU6cGFzc3BocmFzZQ==", b"grant_type=client_credentials&scope=kafka")]
@@ -273,10 +275,10 @@ async def test_a_token_that_comes_too_late_for_one_is_there_for_the_next(
     monkeypatch.setattr(endpoint, "do_POST", lambda self: (is_due.wait(), answer(self)))
     node = stub(verdict())
     async with running(node):
-        connector = ConnectionOpener(security_of(oauth(endpoint.url), "x"))
+        connector = ConnectionOpener(parse_security(oauth(endpoint.url), "x"))
         for _ in range(2):
             with pytest.raises(
-                ConnectFailed,
+                ConnectError,
                 match=r"SASL: cannot get a token from http://127\S+/token: no response within 0.1 s",
             ):
                 await connector.open(node.address, timeout_s=0.1)
@@ -351,15 +353,15 @@ async def test_a_refused_client_secret_is_sent_three_times_in_the_first_half_hou
     endpoint: type[TokenEndpoint], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
-    monkeypatch.setattr(token_source, "FAILURE_HOLDS_S", 0.0)
+    monkeypatch.setattr(token_source, "FAILURE_CACHE_S", 0.0)
     endpoint.answer = (401, b"{}")
     now = [0.0]
     nodes = [stub(verdict()) for _ in range(3)]
     async with running(*nodes):
-        opener = ConnectionOpener(security_of(oauth(endpoint.url), "x"), clock=lambda: now[0])
+        opener = ConnectionOpener(parse_security(oauth(endpoint.url), "x"), clock=lambda: now[0])
         for _ in range(60):
             now[0] += 30
             for node in nodes:
-                with pytest.raises(LoginRefused, match="HTTP 401"):
+                with pytest.raises(AuthenticationError, match="HTTP 401"):
                     await opener.open(node.address, timeout_s=5)
     assert len(endpoint.asked) == 3

@@ -9,14 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication.certificate_times import Lifetime
-from ktui.adapters.authentication.client_properties import security_of
+from ktui.adapters.authentication.certificate_times import CertificateValidity
+from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.authentication.security import PLAINTEXT
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.connections.resolve import Resolver
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConfigError, ConnectFailed, ConnectionBroke, ConnectStep
+from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectionLostError, ConnectStep
 from tests.adapters.client.connections.stub import METADATA, Stub, running, speaking
 
 CERTIFICATES = Path(__file__).parents[3] / "support" / "certificates"
@@ -35,11 +35,11 @@ def server(certificate: str = "server.pem", *, wants_client: bool = False) -> ss
 
 
 def connector(properties: str) -> ConnectionOpener:
-    return ConnectionOpener(security_of(f"security.protocol=SSL\n{properties}", "client.properties"))
+    return ConnectionOpener(parse_security(f"security.protocol=SSL\n{properties}", "client.properties"))
 
 
-async def failure(address: Address, properties: str, timeout_s: float = 5) -> ConnectFailed:
-    with pytest.raises(ConnectFailed) as caught:
+async def failure(address: Address, properties: str, timeout_s: float = 5) -> ConnectError:
+    with pytest.raises(ConnectError) as caught:
         await connector(properties).open(address, timeout_s=timeout_s)
     assert caught.value.step is ConnectStep.TLS
     return caught.value
@@ -104,7 +104,7 @@ async def test_client_certificate(file: str) -> None:
 async def test_a_client_certificate_that_is_renewed_in_its_file(
     by_now: str, shown: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(Lifetime, "is_nearly_over", lambda self, now: True)
+    monkeypatch.setattr(CertificateValidity, "is_nearly_over", lambda self, now: True)
     file = tmp_path / "mine.pem"
     file.write_bytes((CERTIFICATES / "client.pem").read_bytes())
     ours = connector(f"{TRUST}ssl.keystore.location={file}\n")
@@ -148,7 +148,7 @@ async def test_tls_spoken_to_a_port_that_is_silent() -> None:
 async def test_plaintext_spoken_to_a_tls_port() -> None:
     stub = Stub(tls=server())
     async with running(stub):
-        with pytest.raises(ConnectFailed) as caught:
+        with pytest.raises(ConnectError) as caught:
             await ConnectionOpener(PLAINTEXT).open(stub.address, timeout_s=5)
     assert "TLS" in str(caught.value)
 
@@ -157,7 +157,7 @@ async def test_cut_while_waiting() -> None:
     stub = Stub(tls=server(), closes_at=METADATA)
     async with running(stub):
         connection = await connector(TRUST).open(stub.address, timeout_s=5)
-        with pytest.raises(ConnectionBroke):
+        with pytest.raises(ConnectionLostError):
             await connection.exchange(RawRequest(METADATA, 12, b"", is_flexible=True))
 
 

@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from ktui.adapters.client.connections.frame_reader import FrameReader, ResponseFrame, give_back
+from ktui.adapters.client.connections.frame_reader import FrameReader, ResponseFrame, recycle_buffer
 
 BODIES = (b"\0\0\0\x07first", b"\0\0\0\x08" + bytes(range(256)) * 3, b"\0\0\0\x09", b"\0\0\0\x0aend")
 
@@ -58,7 +58,7 @@ async def test_large_frames_are_received_into_memory_that_was_given_back(piece: 
         memory = reception.frames.pop().take_buffer(10)
         assert memory == body[10:]
         taken.append(id(memory))
-        give_back(memory)
+        recycle_buffer(memory)
     assert taken[0] == taken[1] == taken[2]
 
 

@@ -17,7 +17,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.cluster_id import verified_pool
 from ktui.adapters.client.requests.metadata.request import encode_metadata
-from ktui.adapters.common.errors import ClusterMismatch, ConnectFailed
+from ktui.adapters.common.errors import ClusterMismatchError, ConnectError
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import CREATE_TOPICS, METADATA, Stub, running
 from tests.adapters.client.requests.metadata.answers import answer
@@ -69,7 +69,7 @@ async def send(link: Link) -> bytes:
 async def test_an_advertised_address_of_another_cluster_gets_only_the_id_request(lane: Lane) -> None:
     other = broker("B")
     async with pool_of(broker("A"), advertised=other) as pool:
-        with pytest.raises(ClusterMismatch) as raised:
+        with pytest.raises(ClusterMismatchError) as raised:
             await send(pool.link(1, lane, timeout_s=PATIENCE_S))
     assert str(raised.value) == f"{other.address} (advertised by broker 1) belongs to cluster B, not A"
     assert other.keys() == [METADATA]
@@ -78,9 +78,9 @@ async def test_an_advertised_address_of_another_cluster_gets_only_the_id_request
 
 async def test_connections_of_the_producer_and_of_sibling_pools_are_verified() -> None:
     async with pool_of(broker("A"), advertised=broker("B")) as pool:
-        with pytest.raises(ClusterMismatch):
+        with pytest.raises(ClusterMismatchError):
             await pool.open(1, timeout_s=PATIENCE_S)
-        with pytest.raises(ClusterMismatch):
+        with pytest.raises(ClusterMismatchError):
             await send(pool.sibling().link(1, Lane.TAIL, timeout_s=PATIENCE_S))
 
 
@@ -99,7 +99,7 @@ async def test_a_reconnection_is_verified_and_the_mismatch_ends_with_its_cause()
         await send(link)
         stub.answers[METADATA] = metadata_of("B")
         stub.cut()
-        with pytest.raises(ClusterMismatch, match="belongs to cluster B, not A"):
+        with pytest.raises(ClusterMismatchError, match="belongs to cluster B, not A"):
             await send(link)
         assert stub.keys().count(CREATE_TOPICS) == 1
         await pool.recheck(stub.address, timeout_s=PATIENCE_S)
@@ -115,7 +115,7 @@ async def test_concurrent_first_connections_agree_on_one_cluster() -> None:
     async with pool_of(*stubs) as pool:
         sending = (send(pool.link(stub.address, Lane.ADMIN, timeout_s=PATIENCE_S)) for stub in stubs)
         results = await asyncio.gather(*sending, return_exceptions=True)
-    assert {type(result) for result in results} == {bytes, ClusterMismatch}
+    assert {type(result) for result in results} == {bytes, ClusterMismatchError}
     assert sum(stub.keys().count(CREATE_TOPICS) for stub in stubs) == 1
 
 
@@ -136,7 +136,7 @@ async def test_a_lost_id_response_is_a_failed_connection_and_not_a_lost_change()
     closing = broker("A")
     closing.closes_at = METADATA
     async with pool_of(broker("A"), advertised=closing) as pool:
-        with pytest.raises(ConnectFailed):
+        with pytest.raises(ConnectError):
             await send(pool.link(1, Lane.ADMIN, timeout_s=PATIENCE_S))
     assert closing.keys() == [METADATA]
 
@@ -146,7 +146,7 @@ async def test_a_listener_that_requires_authentication_fails_at_the_sasl_step() 
     closing.closes_at = METADATA
     async with pool_of(closing) as pool:
         with pytest.raises(
-            ConnectFailed, match=f"^{closing.address}: SASL: .*the listener may require authentication"
+            ConnectError, match=f"^{closing.address}: SASL: .*the listener may require authentication"
         ):
             await send(pool.bootstrap_link(Lane.READ, timeout_s=PATIENCE_S))
 
@@ -154,7 +154,7 @@ async def test_a_listener_that_requires_authentication_fails_at_the_sasl_step() 
 async def test_a_controller_of_another_cluster_is_not_read() -> None:
     other = controller("B")
     async with pool_of(broker("A"), advertised=other) as pool:
-        with pytest.raises(ClusterMismatch):
+        with pytest.raises(ClusterMismatchError):
             await send(pool.link(other.address, Lane.LOG, timeout_s=PATIENCE_S))
     assert other.keys() == [ApiKey.DESCRIBE_CLUSTER]
 
@@ -163,9 +163,9 @@ async def test_a_controller_of_another_cluster_is_not_read() -> None:
 async def test_a_controller_without_an_id_is_read_but_gets_no_change(error: int) -> None:
     unknown = controller(error=error)
     async with pool_of(broker("A"), advertised=unknown) as pool:
-        with pytest.raises(ConnectFailed, match="does not send changes"):
+        with pytest.raises(ConnectError, match="does not send changes"):
             await send(pool.link(1, Lane.ADMIN, timeout_s=PATIENCE_S))
-        with pytest.raises(ConnectFailed, match="does not send changes"):
+        with pytest.raises(ConnectError, match="does not send changes"):
             await pool.open(1, timeout_s=PATIENCE_S)
         assert unknown.keys().count(CREATE_TOPICS) == 0
         assert await send(pool.link(1, Lane.READ, timeout_s=PATIENCE_S)) == b"created"
@@ -177,7 +177,7 @@ async def test_a_controller_that_was_reached_first_does_not_decide_the_cluster()
         log = pool.link(other.address, Lane.LOG, timeout_s=PATIENCE_S)
         await log.versions()
         await send(pool.bootstrap_link(Lane.ADMIN, timeout_s=PATIENCE_S))
-        with pytest.raises(ClusterMismatch, match="belongs to cluster B, not A"):
+        with pytest.raises(ClusterMismatchError, match="belongs to cluster B, not A"):
             await send(log)
 
 

@@ -9,7 +9,7 @@ from functools import partial
 
 import pytest
 
-from ktui.adapters.authentication.certificate_times import Lifetime
+from ktui.adapters.authentication.certificate_times import CertificateValidity
 from ktui.adapters.client.connections import backoff
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
@@ -18,12 +18,12 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
-    AdvertisedNameFailed,
-    ConnectFailed,
-    ConnectionBroke,
+    AdvertisedAddressError,
+    ConnectError,
+    ConnectionLostError,
     ConnectStep,
     NoResponseError,
-    NotSupported,
+    NotSupportedError,
 )
 from tests.adapters.client.connections.stub import (
     CREATE_TOPICS,
@@ -85,9 +85,9 @@ async def test_a_link_to_an_address_and_to_a_broker() -> None:
 
 async def test_a_broker_that_was_never_learned() -> None:
     async with pool_of() as pool:
-        with pytest.raises(ConnectFailed, match="broker 7: name: its address is unknown"):
+        with pytest.raises(ConnectError, match="broker 7: name: its address is unknown"):
             await ask(pool.link(7, Lane.READ, timeout_s=5))
-        with pytest.raises(ConnectFailed, match="no broker address is known"):
+        with pytest.raises(ConnectError, match="no broker address is known"):
             await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
 
 
@@ -95,9 +95,9 @@ async def test_a_request_that_the_node_does_not_know_is_not_sent() -> None:
     stub = answering()
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
-        with pytest.raises(NotSupported, match="does not support API key 75"):
+        with pytest.raises(NotSupportedError, match="does not support API key 75"):
             await ask(link, api_key=75)
-        with pytest.raises(NotSupported, match="supports versions 0 to 13 of API key 3, not 14"):
+        with pytest.raises(NotSupportedError, match="supports versions 0 to 13 of API key 3, not 14"):
             await link.request(METADATA, 14, b"", is_flexible=True)
         assert await ask(link) == b"yes"
         assert stub.keys() == [METADATA]
@@ -120,7 +120,7 @@ async def test_a_time_out_closes_its_lane_only() -> None:
     async with pool_of(stub) as pool:
         read = pool.link(stub.address, Lane.READ, timeout_s=5)
         await ask(read)
-        with pytest.raises(ConnectionBroke, match=r"no response within 0\.\d+ s"):
+        with pytest.raises(ConnectionLostError, match=r"no response within 0\.\d+ s"):
             await quorum(pool, stub, timeout_s=0.1)
         await ask(read)
         assert stub.connections == 2
@@ -150,7 +150,7 @@ async def test_a_busy_lane_says_so_and_the_request_on_it_goes_on() -> None:
         await asked_for(stub, METADATA)
         with pytest.raises(NoResponseError, match="still busy with an earlier request") as caught:
             await ask(pool.link(stub.address, Lane.READ, timeout_s=0.05))
-        assert not isinstance(caught.value, ConnectionBroke)
+        assert not isinstance(caught.value, ConnectionLostError)
         assert not first.done()
         first.cancel()
 
@@ -162,7 +162,7 @@ async def test_a_broker_that_cannot_read_settings_is_asked_for_them_once() -> No
         links = [
             each(Lane.BULK, timeout_s=0.1) for each in (partial(pool.link, stub.address), pool.bootstrap_link)
         ]
-        with pytest.raises(ConnectionBroke, match="no response within"):
+        with pytest.raises(ConnectionLostError, match="no response within"):
             await ask(links[0])
         for link in links:
             with pytest.raises(NoResponseError, match="still busy with an earlier request"):
@@ -195,7 +195,7 @@ async def test_closed_instead_of_an_answer_reads_are_sent_once_more() -> None:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
         await ask(link)
         stub.closes_at = METADATA
-        with pytest.raises(ConnectionBroke):
+        with pytest.raises(ConnectionLostError):
             await ask(link)
         assert stub.keys() == [METADATA] * 3
 
@@ -207,19 +207,19 @@ async def test_changes_are_never_sent_twice(lane: Lane) -> None:
         link = pool.link(stub.address, lane, timeout_s=5)
         await ask(link, CREATE_TOPICS)
         stub.closes_at = CREATE_TOPICS
-        with pytest.raises(ConnectionBroke):
+        with pytest.raises(ConnectionLostError):
             await ask(link, CREATE_TOPICS)
         assert stub.keys() == [CREATE_TOPICS] * 2
 
 
 async def test_backing_off_refuses_at_once_with_the_last_error(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(backoff, "FIRST_S", backoff.LONGEST_S)
+    monkeypatch.setattr(backoff, "INITIAL_BACKOFF_S", backoff.MAX_BACKOFF_S)
     stub = Stub(is_hung=True)
     async with pool_of(stub) as pool:
-        with pytest.raises(ConnectFailed, match=r"protocol: no response within [\d.]+ s") as first:
+        with pytest.raises(ConnectError, match=r"protocol: no response within [\d.]+ s") as first:
             await ask(pool.link(stub.address, Lane.READ, timeout_s=1))
         before = stub.connections
-        with pytest.raises(ConnectFailed) as second:
+        with pytest.raises(ConnectError) as second:
             await ask(pool.link(stub.address, Lane.BULK, timeout_s=FOR_EVER_S))
         assert str(second.value) == str(first.value)
         assert stub.connections == before
@@ -234,7 +234,7 @@ async def test_a_broker_that_is_back_is_tried_without_waiting() -> None:
     async with pool_of(stub) as pool:
         pool.learn({1: stub.address})
         stub.is_hung = True
-        with pytest.raises(ConnectFailed):
+        with pytest.raises(ConnectError):
             await ask(pool.link(1, Lane.READ, timeout_s=0.3))
         stub.is_hung = False
         pool.learn({})
@@ -277,7 +277,7 @@ async def test_an_advertised_name_that_does_not_resolve() -> None:
     async with pool_of(bootstrap) as pool:
         await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
         pool.learn({1: NAMELESS})
-        with pytest.raises(AdvertisedNameFailed) as caught:
+        with pytest.raises(AdvertisedAddressError) as caught:
             await ask(pool.link(1, Lane.READ, timeout_s=5))
         assert str(caught.value) == (
             f"bootstrap server {bootstrap.address} responded, but broker 1's advertised address "
@@ -294,7 +294,7 @@ async def test_an_advertised_name_that_cannot_be_reached() -> None:
         await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
         pool.learn({1: gone.address})
         with pytest.raises(
-            AdvertisedNameFailed,
+            AdvertisedAddressError,
             match=r"broker 1's advertised address \S+ cannot be reached: connection refused",
         ):
             await pool.link(1, Lane.READ, timeout_s=5).versions()
@@ -309,9 +309,9 @@ async def test_a_broker_that_was_reached_before_is_down_not_wrongly_advertised()
         link = pool.link(1, Lane.READ, timeout_s=5)
         await ask(link)
         await broker.stop()
-        with pytest.raises(ConnectFailed) as caught:
+        with pytest.raises(ConnectError) as caught:
             await ask(link)
-        assert type(caught.value) is ConnectFailed
+        assert type(caught.value) is ConnectError
         assert caught.value.reason == "connection refused"
 
 
@@ -330,7 +330,7 @@ async def test_idle_lanes_are_closed() -> None:
 async def test_a_lane_in_use_is_not_idle() -> None:
     stub = Stub(answers={METADATA: lambda asked: None})
     async with pool_of(stub, idle_s=0.02) as pool:
-        with pytest.raises(ConnectionBroke, match="no response within"):
+        with pytest.raises(ConnectionLostError, match="no response within"):
             await ask(pool.link(stub.address, Lane.READ, timeout_s=0.2))
 
 
@@ -398,6 +398,6 @@ async def test_the_certificate_of_a_broker_that_is_gone_is_forgotten() -> None:
     bootstrap, old, new = (Address(f"broker{number}", 9092) for number in range(3))
     pool = BrokerPool([bootstrap])
     pool.learn({1: old, 2: new})
-    pool._connector.certificates.update(dict.fromkeys((bootstrap, old, new), Lifetime(0.0, 1.0)))
+    pool._connector.certificates.update(dict.fromkeys((bootstrap, old, new), CertificateValidity(0.0, 1.0)))
     pool.learn({2: new})
     assert pool.certificates().keys() == {bootstrap, new}

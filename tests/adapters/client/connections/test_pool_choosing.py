@@ -12,10 +12,10 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import AnyLink, BrokerPool
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
-    ConnectFailed,
-    ConnectionBroke,
+    AllAddressesFailedError,
+    ConnectError,
+    ConnectionLostError,
     ConnectStep,
-    NobodyReached,
     NoResponseError,
 )
 from tests.adapters.client.connections.stub import CREATE_TOPICS, METADATA, Stub, running
@@ -92,7 +92,7 @@ async def test_a_hung_one_costs_one_time_out_and_is_left() -> None:
         first = await ask(link)
         learn(pool, stubs)
         stubs[first].is_hung = True
-        with pytest.raises(ConnectionBroke, match="no response within"):
+        with pytest.raises(ConnectionLostError, match="no response within"):
             await ask(pool.bootstrap_link(Lane.READ, timeout_s=0.3))
         assert await ask(link) != first
 
@@ -125,7 +125,7 @@ async def test_other_bootstrap_addresses() -> None:
     stubs = brokers(1)
     async with running(*stubs), pool_of() as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)
-        with pytest.raises(ConnectFailed):
+        with pytest.raises(ConnectError):
             await ask(link)
         pool.set_bootstrap([stubs[0].address])
         assert await ask(link) == 0
@@ -137,7 +137,7 @@ async def test_nobody_reached_names_each_address_and_step_in_one_line() -> None:
     await gone.start()
     await gone.stop()
     async with running(hung), pool_of(NAMELESS, gone.address, hung.address) as pool:
-        with pytest.raises(NobodyReached) as caught:
+        with pytest.raises(AllAddressesFailedError) as caught:
             await ask(pool.bootstrap_link(Lane.READ, timeout_s=1.5))
         message = str(caught.value)
         assert "nobody.invalid:9092: name: does not resolve" in message
@@ -153,7 +153,7 @@ async def test_nobody_reached_names_each_address_and_step_in_one_line() -> None:
 
 async def test_one_address_speaks_for_itself() -> None:
     async with pool_of(NAMELESS) as pool:
-        with pytest.raises(ConnectFailed) as caught:
+        with pytest.raises(ConnectError) as caught:
             await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
         assert str(caught.value) == "nobody.invalid:9092: name: does not resolve"
 
@@ -161,7 +161,7 @@ async def test_one_address_speaks_for_itself() -> None:
 async def test_many_addresses_are_not_all_listed() -> None:
     addresses = [Address(f"n{number}.invalid", 9092) for number in range(9)]
     async with pool_of(*addresses) as pool:
-        with pytest.raises(NobodyReached, match=r"; and 5 more$") as caught:
+        with pytest.raises(AllAddressesFailedError, match=r"; and 5 more$") as caught:
             await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
         assert len(caught.value.failures) == 9
 
@@ -173,12 +173,12 @@ async def test_comes_back_when_the_broker_does() -> None:
         await ask(link)
         await stubs[0].stop()
         for _ in range(30):
-            with pytest.raises(ConnectFailed, match="connect: connection refused"):
+            with pytest.raises(ConnectError, match="connect: connection refused"):
                 await ask(link)
         await stubs[0].restart()
         async with asyncio.timeout(PATIENCE_S):
             while True:
-                with contextlib.suppress(ConnectFailed):
+                with contextlib.suppress(ConnectError):
                     assert await ask(link) == 0
                     break
                 await asyncio.sleep(0.01)
@@ -189,7 +189,7 @@ async def test_a_change_that_broke_is_not_sent_to_another() -> None:
     for stub in stubs:
         stub.closes_at = CREATE_TOPICS
     async with running(*stubs), pool_of(*(stub.address for stub in stubs)) as pool:
-        with pytest.raises(ConnectionBroke):
+        with pytest.raises(ConnectionLostError):
             await ask(pool.bootstrap_link(Lane.ADMIN, timeout_s=5), CREATE_TOPICS)
         assert sum(stub.keys().count(CREATE_TOPICS) for stub in stubs) == 1
 
@@ -208,5 +208,5 @@ async def test_versions_of_whoever_answers() -> None:
         assert METADATA in await pool.bootstrap_link(Lane.READ, timeout_s=5).versions()
         stubs[0].is_hung = True
         stubs[0].cut()
-        with pytest.raises((ConnectFailed, NoResponseError)):
+        with pytest.raises((ConnectError, NoResponseError)):
             await ask(pool.bootstrap_link(Lane.READ, timeout_s=0.2))

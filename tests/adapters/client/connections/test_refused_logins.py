@@ -12,12 +12,12 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.authentication import cluster_logins
-from ktui.adapters.authentication.client_properties import read_security, security_of
+from ktui.adapters.authentication.client_properties import parse_security, read_security
 from ktui.adapters.authentication.security import Security
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, LoginRefused
+from ktui.adapters.common.errors import AdapterError, AuthenticationError, ConnectError
 from tests.adapters.client.connections.stub import Asked, Stub, running
 from tests.adapters.client.connections.test_connection_sasl import (
     AUTHENTICATE,
@@ -66,7 +66,9 @@ class Cluster:
         """To each broker, at once and without patience: which are connected."""
         links = [self.pool.link(node.address, lane, timeout_s=5, is_urgent=True) for node in self.nodes]
         answers = await asyncio.gather(*(link.versions() for link in links), return_exceptions=True)
-        assert all(isinstance(each, LoginRefused) for each in answers if isinstance(each, BaseException))
+        assert all(
+            isinstance(each, AuthenticationError) for each in answers if isinstance(each, BaseException)
+        )
         return [not isinstance(each, BaseException) for each in answers]
 
     async def wait(self, seconds: float, step_s: float = 5) -> None:
@@ -84,7 +86,7 @@ class Cluster:
 
 
 def login(password: str) -> Security:
-    return security_of(PLAIN.replace("s3cret", password), "client.properties")
+    return parse_security(PLAIN.replace("s3cret", password), "client.properties")
 
 
 async def test_a_wrong_password_is_tried_three_times_in_the_first_half_hour_and_then_no_more() -> None:
@@ -200,7 +202,7 @@ async def test_controllers_do_not_count_anew() -> None:
     async with cluster.reached_by(login("old")):
         assert not any(await cluster.want())
         controllers = BrokerPool((), connector=cluster.pool.opener_for(login("old")))
-        with pytest.raises(LoginRefused):
+        with pytest.raises(AuthenticationError):
             await controllers.link(cluster.nodes[1].address, Lane.READ, timeout_s=5).versions()
         await controllers.close()
         assert len(cluster.refused) == 1
@@ -241,7 +243,7 @@ async def test_a_controller_that_hung_in_its_logins_is_there_again_when_it_answe
 async def test_a_broker_that_hangs_in_a_login_does_not_hold_up_the_others(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(cluster_logins, "PATIENCE_S", 0.01)
+    monkeypatch.setattr(cluster_logins, "TURN_TIMEOUT_S", 0.01)
     cluster = Cluster("old", brokers=3)
     cluster.nodes[0].answers[AUTHENTICATE] = lambda asked: None
     async with cluster.reached_by(login("old")):
@@ -255,7 +257,7 @@ async def test_a_broker_that_hangs_in_a_login_does_not_hold_up_the_others(
 
 
 async def test_brokers_that_are_slow_to_refuse_refuse_three_times(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(cluster_logins, "PATIENCE_S", 0.01)
+    monkeypatch.setattr(cluster_logins, "TURN_TIMEOUT_S", 0.01)
     cluster = Cluster("new", brokers=8)
     asked: list[Asked] = []
     for node in cluster.nodes:
@@ -289,7 +291,7 @@ async def test_a_secret_that_takes_long_to_read_is_waited_for_and_the_old_one_no
         assert not any(await cluster.want())
         cluster.pool.wish()
         link = cluster.pool.link(cluster.nodes[0].address, Lane.READ, timeout_s=0.3, is_urgent=True)
-        with pytest.raises(ConnectFailed, match="still being reloaded"):
+        with pytest.raises(ConnectError, match="still being reloaded"):
             await link.versions()
         is_told.set()
         assert all(await cluster.want())

@@ -5,7 +5,7 @@ import time
 import pytest
 
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.connections.response_times import Timing, note, timed
+from ktui.adapters.client.connections.response_times import Timing, record_timing, timed
 from tests.adapters.client.connections.test_pool import answering, ask, pool_of
 
 LATE_S = 0.05
@@ -17,7 +17,7 @@ def test_the_moment_is_in_the_middle_and_can_be_half_of_the_time_away() -> None:
 
 
 def test_what_is_not_watched_is_noted_nowhere() -> None:
-    note(1.0, 2.0)
+    record_timing(1.0, 2.0)
     with timed() as timing:
         pass
     assert timing.sent_at > 2.0

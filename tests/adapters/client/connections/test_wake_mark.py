@@ -8,7 +8,7 @@ import threading
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
-from ktui.adapters.client.connections.frame_reader import FrameReader, ResponseFrame, end_of
+from ktui.adapters.client.connections.frame_reader import FrameReader, ResponseFrame, wait_for_stream_end
 
 SIZE = 6_000_000
 FRAME = SIZE.to_bytes(4, "big") + bytes(SIZE)
@@ -68,5 +68,5 @@ async def test_a_connection_that_ends_within_an_answer() -> None:
         theirs.sendall(FRAME[:100_000])
         theirs.shutdown(socket.SHUT_WR)
         async with asyncio.timeout(30):
-            assert isinstance(await end_of(reception.reader), EOFError)
+            assert isinstance(await wait_for_stream_end(reception.reader), EOFError)
     assert reception.frames.empty()

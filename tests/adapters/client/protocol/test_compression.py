@@ -12,11 +12,11 @@ from typing import Final
 import cramjam
 import pytest
 
-from ktui.adapters.client.batches.compiled_reader import chunks_of
-from ktui.adapters.client.batches.walk import walk
+from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
+from ktui.adapters.client.batches.walk import parse_batches
 from ktui.adapters.client.protocol import compression as codecs
-from ktui.adapters.client.protocol.compression import MOST_INFLATED, TooLarge, decompress
-from ktui.adapters.client.protocol.decompressed_size import most_inflated
+from ktui.adapters.client.protocol.compression import MAX_DECOMPRESSED_BYTES, BatchTooLargeError, decompress
+from ktui.adapters.client.protocol.decompressed_size import max_decompressed_size
 from ktui.adapters.common.errors import AdapterError, ProtocolError
 from tests.adapters.records.reading.made_batches import Made, batch, legacy
 
@@ -39,13 +39,13 @@ def test_the_bound_is_never_below_the_size(codec: int) -> None:
     for size in SIZES * 2:
         data = some(chance, size)
         packed = PACK[codec](data)
-        assert most_inflated(codec, memoryview(packed)) >= size
+        assert max_decompressed_size(codec, memoryview(packed)) >= size
         assert decompress(codec, memoryview(packed)) == data
     frames = [some(chance, 3_000) for _ in range(3)]
     if codec in (3, 4):
         skipped = struct.pack("<II", 0x184D2A53, 4) + b"note"
         packed = skipped + b"".join(map(PACK[codec], frames))
-        assert most_inflated(codec, memoryview(packed)) >= len(decompress(codec, memoryview(packed)))
+        assert max_decompressed_size(codec, memoryview(packed)) >= len(decompress(codec, memoryview(packed)))
 
 
 @pytest.mark.parametrize("codec", PACK)
@@ -60,29 +60,29 @@ def test_damaged_bytes_stay_within_the_bound(codec: int) -> None:
             found = decompress(codec, memoryview(cut))
         except AdapterError:
             continue
-        assert len(found) <= most_inflated(codec, memoryview(cut))
+        assert len(found) <= max_decompressed_size(codec, memoryview(cut))
 
 
 @pytest.mark.parametrize("codec", PACK)
 def test_a_bomb_takes_no_more_memory_than_there_is(codec: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(codecs, "MOST_INFLATED", 1 << 20)
+    monkeypatch.setattr(codecs, "MAX_DECOMPRESSED_BYTES", 1 << 20)
     packed = PACK[codec](bytes(50 << 20))
     tracemalloc.start()
-    with pytest.raises(TooLarge, match="would decompress to more than 1 MiB"):
+    with pytest.raises(BatchTooLargeError, match="would decompress to more than 1 MiB"):
         decompress(codec, memoryview(packed))
     assert tracemalloc.get_traced_memory()[1] < 4 << 20
     tracemalloc.stop()
     assert len(decompress(codec, memoryview(PACK[codec](bytes(1 << 20))))) == 1 << 20
-    with pytest.raises(TooLarge):
+    with pytest.raises(BatchTooLargeError):
         decompress(codec, memoryview(PACK[codec](bytes((1 << 20) + 1))))
 
 
 def test_where_the_outline_leaves_it_open(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(codecs, "MOST_INFLATED", 1 << 20)
+    monkeypatch.setattr(codecs, "MAX_DECOMPRESSED_BYTES", 1 << 20)
     data = random.Random(1).randbytes(3_000) * 300
     for codec in (1, 3, 4):
         packed = PACK[codec](data)
-        monkeypatch.setattr(codecs, "most_inflated", lambda codec, data: 1 << 30)
+        monkeypatch.setattr(codecs, "max_decompressed_size", lambda codec, data: 1 << 30)
         assert decompress(codec, memoryview(packed)) == data
         with pytest.raises(ProtocolError, match="cannot be read"):
             decompress(codec, memoryview(packed[:-100]))
@@ -97,9 +97,9 @@ def test_a_batch_that_is_a_bomb(magic: int, monkeypatch: pytest.MonkeyPatch) -> 
     records = [Made(7, 5, b"k", bytes(8 << 20), [])]
     for codec in (1, 2, 3, 4) if magic > 1 else (1, 2, 3):
         data = batch(records, codec=codec) if magic > 1 else legacy(records, magic=magic, codec=codec)
-        (one,) = walk(data, 0, len(data))
-        monkeypatch.setattr(codecs, "MOST_INFLATED", 1 << 20)
+        (one,) = parse_batches(data, 0, len(data))
+        monkeypatch.setattr(codecs, "MAX_DECOMPRESSED_BYTES", 1 << 20)
         with pytest.raises(ProtocolError, match="the batch at offset 7 was skipped: a compressed batch of"):
-            list(chunks_of(data, one))
-        monkeypatch.setattr(codecs, "MOST_INFLATED", MOST_INFLATED)
-        assert [len(chunk) for chunk in chunks_of(data, one)] == [1]
+            list(iter_record_chunks(data, one))
+        monkeypatch.setattr(codecs, "MAX_DECOMPRESSED_BYTES", MAX_DECOMPRESSED_BYTES)
+        assert [len(chunk) for chunk in iter_record_chunks(data, one)] == [1]

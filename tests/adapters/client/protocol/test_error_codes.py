@@ -3,14 +3,18 @@ from __future__ import annotations
 import pytest
 from kio.schema.errors import ErrorCode as KioErrorCode
 
-from ktui.adapters.client.protocol.authorized_operations import NOT_TOLD, AclOperation, operations_of
+from ktui.adapters.client.protocol.authorized_operations import (
+    OPERATIONS_OMITTED,
+    AclOperation,
+    decode_authorized_operations,
+)
 from ktui.adapters.client.protocol.error_codes import (
     ErrorCode,
-    check,
+    describe_error_code,
+    error_code_name,
+    error_for_code,
     is_retriable,
-    name_of,
-    refusal,
-    sentence_of,
+    raise_for_code,
 )
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 
@@ -29,35 +33,42 @@ def test_the_list_is_that_of_kio_and_of_kafka_4_4() -> None:
 
 
 def test_codes_of_the_future_have_a_name_too() -> None:
-    assert (name_of(999), sentence_of(999), is_retriable(999)) == ("ERROR_999", "error 999", False)
+    assert (error_code_name(999), describe_error_code(999), is_retriable(999)) == (
+        "ERROR_999",
+        "error 999",
+        False,
+    )
 
 
 def test_every_code_has_words() -> None:
-    assert all(sentence_of(code) and "_" not in sentence_of(code) for code in ErrorCode)
+    assert all(describe_error_code(code) and "_" not in describe_error_code(code) for code in ErrorCode)
 
 
 def test_refusals_say_why() -> None:
-    error = refusal(36, "Topic 'a' already exists.")
+    error = error_for_code(36, "Topic 'a' already exists.")
     assert (str(error), error.code, error.name) == ("Topic 'a' already exists.", 36, "TOPIC_ALREADY_EXISTS")
     assert not error.is_retriable
-    assert refusal(41).is_retriable
+    assert error_for_code(41).is_retriable
     assert not isinstance(error, AuthorizationError)
 
 
 def test_missing_rights_name_the_right() -> None:
-    error = refusal(31, "Cluster authorization failed.", needs="Describe on Cluster")
+    error = error_for_code(31, "Cluster authorization failed.", needs="Describe on Cluster")
     assert isinstance(error, AuthorizationError)
     assert str(error) == "needs Describe on Cluster"
-    assert str(refusal(29)) == "not authorized for this operation on the topic"
+    assert str(error_for_code(29)) == "not authorized for this operation on the topic"
 
 
 def test_no_error_raises_nothing() -> None:
-    check(0)
+    raise_for_code(0)
     with pytest.raises(RequestError, match="not the controller"):
-        check(41)
+        raise_for_code(41)
 
 
 def test_operations() -> None:
-    assert operations_of(NOT_TOLD) is None
-    assert operations_of(0) == frozenset()
-    assert operations_of(1 << 3 | 1 << 15) == {AclOperation.READ, AclOperation.TWO_PHASE_COMMIT}
+    assert decode_authorized_operations(OPERATIONS_OMITTED) is None
+    assert decode_authorized_operations(0) == frozenset()
+    assert decode_authorized_operations(1 << 3 | 1 << 15) == {
+        AclOperation.READ,
+        AclOperation.TWO_PHASE_COMMIT,
+    }

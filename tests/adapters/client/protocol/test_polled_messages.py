@@ -16,10 +16,10 @@ from kio.index import load_request_schema, load_response_schema
 from kio.schema.index import api_key_map, schema_name_map
 from kio.serial import entity_reader, entity_writer
 
-from ktui.adapters.client.protocol.polled_messages import BY_KEY
+from ktui.adapters.client.protocol.polled_messages import MESSAGES_BY_API_KEY
 
-VERSIONS = [(key, version) for key, message in BY_KEY.items() for version in message.versions]
-ANSWERS = [(key, version) for key, version in VERSIONS if BY_KEY[key].answer]
+VERSIONS = [(key, version) for key, message in MESSAGES_BY_API_KEY.items() for version in message.versions]
+ANSWERS = [(key, version) for key, version in VERSIONS if MESSAGES_BY_API_KEY[key].answer]
 NULLABLE = {
     "configuration_keys", "value", "documentation", "error_message", "cursor", "next_cursor",
     "eligible_leader_replicas", "last_known_elr",
@@ -79,7 +79,7 @@ def written(entity: Any) -> bytes:
 
 
 def test_all_versions_that_kio_knows_are_there() -> None:
-    for key, message in BY_KEY.items():
+    for key, message in MESSAGES_BY_API_KEY.items():
         assert list(message.versions) == sorted(schema_name_map[api_key_map[key]])
 
 
@@ -87,13 +87,15 @@ def test_all_versions_that_kio_knows_are_there() -> None:
 def test_requests_are_written_as_kio_writes_them(key: int, version: int) -> None:
     request, rng = load_request_schema(key, version), random.Random(version)
     assert (
-        BY_KEY[key].flexible_from <= version if request.__flexible__ else BY_KEY[key].flexible_from > version
+        MESSAGES_BY_API_KEY[key].flexible_from <= version
+        if request.__flexible__
+        else MESSAGES_BY_API_KEY[key].flexible_from > version
     )
     for _ in range(20):
         entity = made_up(request, rng)
         values = plain(entity)
         assert isinstance(values, Mapping)
-        assert BY_KEY[key].encode(version, values) == written(entity)
+        assert MESSAGES_BY_API_KEY[key].encode(version, values) == written(entity)
 
 
 @pytest.mark.parametrize(("key", "version"), ANSWERS)
@@ -101,6 +103,6 @@ def test_answers_are_read_as_kio_reads_them(key: int, version: int) -> None:
     response, rng = load_response_schema(key, version), random.Random(version)
     for _ in range(20):
         data = written(made_up(response, rng))
-        answer = BY_KEY[key].decode(version, data)
+        answer = MESSAGES_BY_API_KEY[key].decode(version, data)
         assert plain(answer) == plain(entity_reader(response)(data, 0)[0])
         assert answer.__version__ == version

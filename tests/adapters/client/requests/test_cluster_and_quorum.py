@@ -9,10 +9,10 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.api_versions import api_versions
 from ktui.adapters.client.requests.describe_cluster import (
     DescribedBroker,
-    cluster_of_controller,
     describe_cluster,
+    read_controller_cluster_id,
 )
-from ktui.adapters.client.requests.describe_quorum import NotQuorumLeader, describe_quorum
+from ktui.adapters.client.requests.describe_quorum import NotQuorumLeaderError, describe_quorum
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AuthorizationError, ProtocolError, RequestError
 from tests.adapters.client.connections.scripted_link import ScriptedLink, scripted
@@ -78,10 +78,10 @@ async def test_older_brokers_do_not_tell_of_fenced_ones(version: int) -> None:
 @pytest.mark.parametrize("version", [1, 2])
 async def test_a_controller_tells_its_cluster_to_who_may_alter_it(version: int) -> None:
     told = {"cluster_id": "c", "brokers": [], "endpoint_type": 2}
-    assert await cluster_of_controller(scripted(60, version, told)) == "c"
+    assert await read_controller_cluster_id(scripted(60, version, told)) == "c"
     refused = told | {"cluster_id": "", "error_code": 31}
-    assert await cluster_of_controller(scripted(60, version, refused)) is None
-    assert await cluster_of_controller(ScriptedLink({3: VersionRange(0, 9)}, [])) is None
+    assert await read_controller_cluster_id(scripted(60, version, refused)) is None
+    assert await read_controller_cluster_id(ScriptedLink({3: VersionRange(0, 9)}, [])) is None
 
 
 async def test_brokers_before_2_8_tell_by_metadata() -> None:
@@ -139,16 +139,16 @@ async def test_the_quorum(version: int) -> None:
 
 @pytest.mark.parametrize("version", [0, 2])
 async def test_another_node_leads(version: int) -> None:
-    with pytest.raises(NotQuorumLeader) as caught:
+    with pytest.raises(NotQuorumLeaderError) as caught:
         await describe_quorum(scripted(55, version, quorum_answer(version, error_code=6, leader_id=102)))
     assert (caught.value.leader_id, caught.value.leader_epoch, caught.value.is_retriable) == (102, 9, True)
 
 
 async def test_nobody_leads() -> None:
-    with pytest.raises(NotQuorumLeader) as caught:
+    with pytest.raises(NotQuorumLeaderError) as caught:
         await describe_quorum(scripted(55, 1, quorum_answer(1, leader_id=-1)))
     assert caught.value.leader_id is None
-    with pytest.raises(NotQuorumLeader):
+    with pytest.raises(NotQuorumLeaderError):
         await describe_quorum(scripted(55, 1, {"error_code": 41}))
 
 

@@ -18,7 +18,7 @@ from ktui.adapters.client.requests.fetch_wire import (
     is_flexible,
     version_for,
 )
-from ktui.adapters.common.errors import NotSupported, ProtocolError
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 from tests.adapters.client.connections.scripted_link import Sent, response
 
 VERSIONS = range(LOWEST, HIGHEST + 1)
@@ -131,9 +131,9 @@ def test_versions() -> None:
     assert version_for(VersionRange(0, 11), has_topic_id=True) == 11
     assert version_for(VersionRange(4, 18), has_topic_id=True) == 16
     assert version_for(VersionRange(4, 18), has_topic_id=False) == 12
-    with pytest.raises(NotSupported, match="does not support Fetch"):
+    with pytest.raises(NotSupportedError, match="does not support Fetch"):
         version_for(None, has_topic_id=True)
-    with pytest.raises(NotSupported, match="versions 0 to 3"):
+    with pytest.raises(NotSupportedError, match="versions 0 to 3"):
         version_for(VersionRange(0, 3), has_topic_id=True)
-    with pytest.raises(NotSupported, match="versions 13 to 18"):
+    with pytest.raises(NotSupportedError, match="versions 13 to 18"):
         version_for(VersionRange(13, 18), has_topic_id=False)

@@ -9,7 +9,7 @@ from kio.serial import entity_reader
 
 from ktui.adapters.client.requests.log_dirs import LogDirs, decode_log_dirs, describe_log_dirs
 from ktui.adapters.common.errors import AuthorizationError, ProtocolError, RequestError
-from ktui.adapters.common.steps import at_once
+from ktui.adapters.common.steps import run_steps_sync
 from tests.adapters.client.connections.scripted_link import response, scripted
 
 VERSIONS = range(1, 6)
@@ -27,7 +27,7 @@ def directory(path: str, topics: dict[str, list[dict[str, Any]]], **changes: Any
 
 
 def decoded(data: bytes, version: int) -> LogDirs:
-    return at_once(decode_log_dirs(data, version))
+    return run_steps_sync(decode_log_dirs(data, version))
 
 
 @pytest.mark.parametrize("version", VERSIONS)

@@ -7,17 +7,17 @@ from typing import Any
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.requests.log_messages import FETCH, FETCH_SNAPSHOT, NOBODY
+from ktui.adapters.client.requests.log_messages import FETCH, FETCH_SNAPSHOT, NO_NODE_ID
 from ktui.adapters.client.requests.metadata_log import (
     FetchedLog,
     Leader,
-    LeaderMoved,
+    LeaderMovedError,
     SnapshotId,
     SnapshotSlice,
     fetch_log,
     fetch_snapshot,
 )
-from ktui.adapters.common.errors import NotSupported, ProtocolError
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 from tests.adapters.client.connections.scripted_link import ScriptedLink, scripted
 
 RECORDS = bytes(range(256)) * 40
@@ -48,7 +48,7 @@ async def test_the_log(version: int) -> None:
     (topic,) = asked.topics
     (partition,) = topic.partitions
     assert (asked.cluster_id, asked.min_bytes, asked.max_wait.total_seconds()) == ("a-cluster", 1, 0.5)
-    assert getattr(asked, "replica_id", NOBODY) == NOBODY
+    assert getattr(asked, "replica_id", NO_NODE_ID) == NO_NODE_ID
     assert topic.topic_id.int == 1
     assert (partition.fetch_offset, partition.last_fetched_epoch, partition.current_leader_epoch) == (
         70,
@@ -83,19 +83,23 @@ async def test_a_snapshot(version: int) -> None:
     assert (told.size, told.position, told.records) == (20_000, 90, RECORDS)
     asked = link.sent[0].read()
     (partition,) = asked.topics[0].partitions
-    assert (asked.topics[0].name, asked.replica_id, partition.position) == ("__cluster_metadata", NOBODY, 90)
+    assert (asked.topics[0].name, asked.replica_id, partition.position) == (
+        "__cluster_metadata",
+        NO_NODE_ID,
+        90,
+    )
     assert (partition.snapshot_id.end_offset, partition.snapshot_id.epoch) == (500, 4)
 
 
 async def test_another_one_leads() -> None:
     moved = {"error_code": 74, "current_leader": {"leader_id": 102, "leader_epoch": 9}}
-    with pytest.raises(LeaderMoved) as raised:
+    with pytest.raises(LeaderMovedError) as raised:
         await fetched(scripted(ApiKey.FETCH, 17, log_answer(**moved)))
     assert raised.value.leader == Leader(102, 9, {})
 
 
 async def test_older_controllers_and_broken_answers() -> None:
-    with pytest.raises(NotSupported, match="Fetch"):
+    with pytest.raises(NotSupportedError, match="Fetch"):
         await fetched(scripted(ApiKey.FETCH, 12, log_answer()))
     link = scripted(ApiKey.FETCH, 17, log_answer())
     link.answers = [link.answers[0][:100]]

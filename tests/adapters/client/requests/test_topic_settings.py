@@ -12,7 +12,7 @@ from kio.serial import entity_reader
 from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
 from ktui.adapters.client.requests.topic_settings import decode_response, fetch_topic_settings
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import AuthorizationError, NotSupported, ProtocolError, RequestError
+from ktui.adapters.common.errors import AuthorizationError, NotSupportedError, ProtocolError, RequestError
 from tests.adapters.client.connections.scripted_link import response, scripted
 from tests.support.calls import calls_of
 
@@ -82,7 +82,7 @@ async def test_refusals_say_why() -> None:
 
 
 async def test_a_server_that_does_not_know_the_question() -> None:
-    with pytest.raises(NotSupported):
+    with pytest.raises(NotSupportedError):
         await fetch_topic_settings(scripted(3, 1), ["a"], TOPIC_NAMES)
 
 

@@ -7,12 +7,15 @@ import pytest
 
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.create_topics import NewTopic, create_topics
-from ktui.adapters.client.requests.delete_topics import OldTopic, delete_topics
+from ktui.adapters.client.requests.delete_topics import TopicToDelete, delete_topics
 from ktui.adapters.client.requests.list_offsets import list_offsets
 from ktui.adapters.client.requests.reassignments import Reassignment, list_reassignments
-from ktui.adapters.client.requests.topic_partitions import describe_partitions_of, describe_topic_partitions
+from ktui.adapters.client.requests.topic_partitions import (
+    describe_partitions_by_topic,
+    describe_topic_partitions,
+)
 from ktui.adapters.client.types import OffsetSpec
-from ktui.adapters.common.errors import AuthorizationError, NotSupported, ProtocolError, RequestError
+from ktui.adapters.common.errors import AuthorizationError, NotSupportedError, ProtocolError, RequestError
 from tests.adapters.client.connections.scripted_link import scripted
 
 ID = uuid.UUID(int=5)
@@ -68,7 +71,7 @@ async def test_a_dry_run_has_no_id() -> None:
 
 
 async def test_numbers_left_to_the_cluster_need_a_cluster_that_chooses() -> None:
-    with pytest.raises(NotSupported):
+    with pytest.raises(NotSupportedError):
         await create_topics(scripted(19, 3), [NewTopic("a")], validate_only=False, timeout_s=1)
     link = scripted(19, 3, {"topics": [{"name": "a"}]})
     told = await create_topics(link, [NewTopic("a", 1, 1)], validate_only=False, timeout_s=1)
@@ -83,7 +86,7 @@ async def test_deletion_by_id_and_by_name() -> None:
         {"name": "c", "topic_id": other, "error_code": 100},
     ]
     link = scripted(20, 6, {"responses": results})
-    asked = [OldTopic("a", ID.bytes), OldTopic("b"), OldTopic("c", other.bytes)]
+    asked = [TopicToDelete("a", ID.bytes), TopicToDelete("b"), TopicToDelete("c", other.bytes)]
     told = await delete_topics(link, asked, timeout_s=1)
     assert [(name, o.code, o.code_name) for name, o in told.items()] == [
         ("a", 0, "NONE"),
@@ -96,16 +99,18 @@ async def test_deletion_by_id_and_by_name() -> None:
 
 async def test_old_servers_delete_by_name_only() -> None:
     link = scripted(20, 4, {"responses": [{"name": "a"}]})
-    (told,) = (await delete_topics(link, [OldTopic("a")], timeout_s=1)).values()
+    (told,) = (await delete_topics(link, [TopicToDelete("a")], timeout_s=1)).values()
     assert (told.code, told.message) == (0, None)
     assert link.sent[0].read().topic_names == ("a",)
-    with pytest.raises(NotSupported):
-        await delete_topics(scripted(20, 5), [OldTopic("a", ID.bytes)], timeout_s=1)
+    with pytest.raises(NotSupportedError):
+        await delete_topics(scripted(20, 5), [TopicToDelete("a", ID.bytes)], timeout_s=1)
 
 
 async def test_an_answer_about_other_topics_is_none() -> None:
     with pytest.raises(ProtocolError):
-        await delete_topics(scripted(20, 6, {"responses": [{"name": "b"}]}), [OldTopic("a")], timeout_s=1)
+        await delete_topics(
+            scripted(20, 6, {"responses": [{"name": "b"}]}), [TopicToDelete("a")], timeout_s=1
+        )
 
 
 async def test_eligible_leaders_page_by_page() -> None:
@@ -141,14 +146,14 @@ async def test_several_topics_are_described_across_pages() -> None:
         }
 
     first = page("t", 0, next_cursor={"topic_name": "t", "partition_index": 1})
-    found = await describe_partitions_of(scripted(75, 0, first, page("t", 1)), ["hidden", "t"])
+    found = await describe_partitions_by_topic(scripted(75, 0, first, page("t", 1)), ["hidden", "t"])
     assert [(one.index, one.eligible, one.last_known) for one in found["t"]] == [
         (0, (2,), (3,)),
         (1, (2,), (3,)),
     ]
     assert not found["hidden"]
     with pytest.raises(ProtocolError, match="cursor"):
-        await describe_partitions_of(scripted(75, 0, first, first), ["t"])
+        await describe_partitions_by_topic(scripted(75, 0, first, first), ["t"])
 
 
 async def test_a_topic_that_is_not_there_or_may_not_be_seen() -> None:

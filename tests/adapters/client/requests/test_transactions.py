@@ -11,10 +11,10 @@ from ktui.adapters.client.requests.describe_producers import ActiveProducer, des
 from ktui.adapters.client.requests.transactions import (
     Transaction,
     describe_transactions,
+    find_transactions,
     transactional_ids,
-    transactions_of,
 )
-from ktui.adapters.common.errors import AuthorizationError, NotSupported, RequestError
+from ktui.adapters.common.errors import AuthorizationError, NotSupportedError, RequestError
 from tests.adapters.client.connections.scripted_link import scripted
 
 AT = datetime(2026, 1, 31, 12, tzinfo=UTC)
@@ -80,12 +80,12 @@ async def test_a_producer_that_has_not_begun_a_transaction_has_no_start_time() -
 async def test_errors_of_a_coordinator_are_raised() -> None:
     loading = scripted(66, 1, {"error_code": 14})
     with pytest.raises(RequestError, match="the transaction coordinator is still loading"):
-        await transactions_of([loading], {7})
+        await find_transactions([loading], {7})
     denied = {"transactional_id": "billing", "error_code": 53, "transaction_start_time": AT}
     with pytest.raises(AuthorizationError, match="Describe on TransactionalId"):
         await describe_transactions(scripted(65, 0, {"transaction_states": [denied]}), ["billing"])
 
 
 async def test_brokers_that_are_too_old() -> None:
-    with pytest.raises(NotSupported):
+    with pytest.raises(NotSupportedError):
         await describe_producers(scripted(1, 4), {"orders": [0]})

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from ktui.adapters.cluster.disks.copies import SILENT_S, STUCK_S
+from ktui.adapters.cluster.disks.copies import MAX_REPORT_AGE_S, STALLED_AFTER_S
 from ktui.adapters.cluster.events import LogDirsObserved, MovingChanged, TopicsReplaced
-from ktui.adapters.cluster.partitions import table_of
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.live.reducer import Reducer
-from ktui.adapters.problems.model import Kind, Problem
+from ktui.adapters.cluster.partitions import build_table
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.problems.model import Problem, ProblemKind
 from tests.adapters.cluster.clusters import partition, stamp, state
 
-MOVED = table_of([partition(0), partition(1, replicas=(1, 2, 4), isr=(1, 2))])
+MOVED = build_table([partition(0), partition(1, replicas=(1, 2, 4), isr=(1, 2))])
 """Partition 1 gets a copy on broker 4."""
 
 
@@ -18,7 +18,7 @@ class Moves:
     """A reducer that is told every minute what brokers have."""
 
     def __init__(self) -> None:
-        self.reducer = Reducer()
+        self.reducer = TimelineReducer()
         self.at = 1_000.0
         self.reducer.apply(
             [
@@ -39,15 +39,15 @@ class Moves:
                     if broker != silent
                 ]
             )
-        found = ProblemWatch().check(self.reducer.snapshot, now=self.at).problems
-        return [problem for problem in found if problem.kind is Kind.MOVE_STUCK]
+        found = ProblemDetector().check(self.reducer.snapshot, now=self.at).problems
+        return [problem for problem in found if problem.kind is ProblemKind.MOVE_STUCK]
 
 
 def test_a_copy_that_does_not_grow_for_ten_minutes_is_stuck_and_says_since_when() -> None:
     moves = Moves()
     assert moves.go_on(300, grows=1) == []
     grew_at = moves.at
-    assert moves.go_on(STUCK_S) == []
+    assert moves.go_on(STALLED_AFTER_S) == []
     (stuck,) = moves.go_on(120)
     assert (stuck.about.topic, stuck.about.partitions) == ("orders", (1,))
     assert stuck.since is not None
@@ -58,12 +58,12 @@ def test_a_copy_that_does_not_grow_for_ten_minutes_is_stuck_and_says_since_when(
 def test_of_a_broker_that_tells_nothing_nothing_is_known() -> None:
     moves = Moves()
     moves.go_on(60)
-    assert moves.go_on(STUCK_S + SILENT_S + 120, silent=4) == []
+    assert moves.go_on(STALLED_AFTER_S + MAX_REPORT_AGE_S + 120, silent=4) == []
 
 
 def test_a_move_that_is_over_is_not_stuck() -> None:
     moves = Moves()
-    assert moves.go_on(STUCK_S + 120)
+    assert moves.go_on(STALLED_AFTER_S + 120)
     moves.reducer.apply([MovingChanged(stamp(moves.at), {})])
     assert moves.go_on(0) == []
 

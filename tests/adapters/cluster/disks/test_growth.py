@@ -6,8 +6,8 @@ from collections.abc import Callable
 
 import pytest
 
-from ktui.adapters.cluster.disks.growth import STEP_S, WINDOW_S, DiskGrowth
-from ktui.adapters.cluster.model import DirectoryUse
+from ktui.adapters.cluster.disks.growth import SAMPLE_INTERVAL_S, WINDOW_S, DiskGrowth
+from ktui.adapters.cluster.model import LogDirUsage
 
 HOUR = 3_600.0
 GIB = 1024**3
@@ -17,7 +17,7 @@ def full_in(free_at: Callable[[float], float], seconds: float, every_s: float = 
     """What is known after so long of a disk that was looked at all the time."""
     growth, at, told = DiskGrowth(), 0.0, None
     while at <= seconds:
-        (told,) = growth.forecast(1, [DirectoryUse("/a", None, 1_000 * GIB, int(free_at(at) * GIB))], at)
+        (told,) = growth.forecast(1, [LogDirUsage("/a", None, 1_000 * GIB, int(free_at(at) * GIB))], at)
         at += every_s
     assert told is not None
     return told.full_in_s
@@ -49,7 +49,7 @@ def test_some_minutes_say_nothing() -> None:
 def test_little_is_remembered_and_a_clock_that_is_set_back_begins_anew() -> None:
     growth = DiskGrowth()
     for at in range(0, 100_000, 30):
-        growth.forecast(1, [DirectoryUse("/a", None, 100, 50)], at)
-    assert len(growth._samples[1]["/a"]) <= WINDOW_S / STEP_S + 1
-    growth.forecast(1, [DirectoryUse("/b", None, 100, 50)], 10.0)
+        growth.forecast(1, [LogDirUsage("/a", None, 100, 50)], at)
+    assert len(growth._samples[1]["/a"]) <= WINDOW_S / SAMPLE_INTERVAL_S + 1
+    growth.forecast(1, [LogDirUsage("/b", None, 100, 50)], 10.0)
     assert {path: len(looks) for path, looks in growth._samples[1].items()} == {"/b": 1}

@@ -11,14 +11,14 @@ from ktui.adapters.cluster.model import (
     VERSIONS,
     BrokerState,
     ClusterSnapshot,
-    DirectoryUse,
-    Fault,
-    Sizes,
+    DiskSizes,
+    LogDirUsage,
+    ReadFailure,
 )
-from ktui.adapters.cluster.partitions import table_of
+from ktui.adapters.cluster.partitions import build_table
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.model import Effect, Kind, Severity
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.problems.model import ProblemImpact, ProblemKind, Severity
 from tests.adapters.cluster.clusters import broker, partition, topic
 
 
@@ -36,11 +36,11 @@ def snapshot(*topics: Topic, missing: Sequence[int] = ()) -> ClusterSnapshot:
 
 def only_copy_on(number: int, name: str = "audit", *, leader: int = -1) -> Topic:
     alone = partition(0, leader, replicas=(number,), isr=(number,))
-    return Topic(name, None, False, table_of([alone]), TopicSettings(min_isr=1))
+    return Topic(name, None, False, build_table([alone]), TopicSettings(min_isr=1))
 
 
 def look(of: ClusterSnapshot):
-    return ProblemWatch().check(of, now=100.0)
+    return ProblemDetector().check(of, now=100.0)
 
 
 def test_a_missing_broker_is_one_problem_with_all_that_it_does():
@@ -55,7 +55,7 @@ def test_a_missing_broker_is_one_problem_with_all_that_it_does():
     )
     (problem,) = look(seen).wrong
     assert (problem.key, problem.severity, problem.since) == ("broker-missing:3", Severity.RED, 50.0)
-    assert problem.effect == Effect(
+    assert problem.effect == ProblemImpact(
         offline=1, refuse_writes=3, one_from_refusing=6, one_from_offline=2, lack_a_copy=9, topic="audit"
     )
 
@@ -75,9 +75,9 @@ def test_what_no_broker_explains_is_told_by_topic():
     seen = snapshot(topic("orders", 3, isr=(1,)), topic("late", isr=(1, 2), min_isr=1), only_copy_on(2))
     told = [(problem.kind, problem.about.topic, problem.severity) for problem in look(seen).wrong]
     assert told == [
-        (Kind.UNDER_MIN_ISR, "orders", Severity.RED),
-        (Kind.PARTITIONS_OFFLINE, "audit", Severity.RED),
-        (Kind.UNDER_REPLICATED, "late", Severity.AMBER),
+        (ProblemKind.UNDER_MIN_ISR, "orders", Severity.RED),
+        (ProblemKind.PARTITIONS_OFFLINE, "audit", Severity.RED),
+        (ProblemKind.UNDER_REPLICATED, "late", Severity.AMBER),
     ]
 
 
@@ -108,11 +108,11 @@ def test_what_refuses_writes_while_it_is_moved_is_red():
 
 def test_disks():
     brokers = {
-        1: (DirectoryUse("/a", None, 100, 20), DirectoryUse("/e", None, 100, 60, full_in_s=7_200.0)),
-        2: (DirectoryUse("/b", None, 100, 10), DirectoryUse("/c", None, 100, 3)),
-        3: (DirectoryUse("/d", "KafkaStorageException", None, None),),
+        1: (LogDirUsage("/a", None, 100, 20), LogDirUsage("/e", None, 100, 60, full_in_s=7_200.0)),
+        2: (LogDirUsage("/b", None, 100, 10), LogDirUsage("/c", None, 100, 3)),
+        3: (LogDirUsage("/d", "KafkaStorageException", None, None),),
     }
-    seen = replace(snapshot(topic("well")), sizes=Sizes(1, {}, brokers))
+    seen = replace(snapshot(topic("well")), sizes=DiskSizes(1, {}, brokers))
     told = {problem.key: (problem.severity, problem.effect.used) for problem in look(seen).problems}
     assert told == {
         "disk-full:1:/e": (Severity.AMBER, 0.4),
@@ -123,12 +123,12 @@ def test_disks():
 
 
 def test_a_lost_disk_is_the_cause_of_what_lay_there():
-    lost = {3: (DirectoryUse("/a", None, 100, 60), DirectoryUse("/d", "KafkaStorageException", None, None))}
+    lost = {3: (LogDirUsage("/a", None, 100, 60), LogDirUsage("/d", "KafkaStorageException", None, None))}
     seen = snapshot(only_copy_on(3), topic("orders", 2, isr=(1, 2)), topic("late", isr=(1, 3)))
-    view = look(replace(seen, sizes=Sizes(1, {}, lost)))
+    view = look(replace(seen, sizes=DiskSizes(1, {}, lost)))
     assert [problem.key for problem in view.wrong] == ["log-directory-failed:3:/d", "under-replicated:late"]
-    assert view.worst.effect == Effect(offline=1, one_from_refusing=2)
-    lacking = view.of(Kind.PARTITIONS_OFFLINE, Kind.UNDER_REPLICATED)
+    assert view.worst.effect == ProblemImpact(offline=1, one_from_refusing=2)
+    lacking = view.of(ProblemKind.PARTITIONS_OFFLINE, ProblemKind.UNDER_REPLICATED)
     causes = {problem.about.topic: problem.explained_by for problem in lacking}
     assert causes == {"audit": view.worst.key, "orders": view.worst.key, "late": None}
 
@@ -142,7 +142,7 @@ def test_a_cluster_without_any_broker_is_not_well():
 
 
 def test_what_cannot_be_judged_is_not_known():
-    silence = Fault(MIN_ISR, "topics", "not permitted", since=42.0)
+    silence = ReadFailure(MIN_ISR, "topics", "not permitted", since=42.0)
     whole, short = (
         replace(snapshot(topic("orders", isr=isr, min_isr=None)), faults=(silence,))
         for isr in ((1, 2, 3), (1, 2))
@@ -153,19 +153,19 @@ def test_what_cannot_be_judged_is_not_known():
 
 def test_a_broker_that_does_not_answer_is_not_known_whatever_others_say():
     def silent(*numbers: int) -> ClusterSnapshot:
-        faults = (Fault(VERSIONS, f"broker {number}", "no answer", since=42.0) for number in numbers)
+        faults = (ReadFailure(VERSIONS, f"broker {number}", "no answer", since=42.0) for number in numbers)
         return replace(snapshot(topic("orders"), missing=[3]), faults=tuple(faults))
 
     assert {"broker 1", "broker 2"} & {*look(silent(2, 3)).not_known} == {"broker 2"}
 
 
 def test_the_disk_of_a_broker_that_is_no_longer_registered_is_forgotten():
-    sizes = Sizes(1, {}, {9: (DirectoryUse("/a", None, 100, 3),)})
+    sizes = DiskSizes(1, {}, {9: (LogDirUsage("/a", None, 100, 3),)})
     assert look(replace(snapshot(topic("well")), sizes=sizes)).problems == ()
 
 
 def test_a_silent_cluster_explains_its_brokers():
-    silence = Fault(*NO_BROKER, "connection refused", since=42.0, blocks=True)
+    silence = ReadFailure(*NO_BROKER, "connection refused", since=42.0, blocks=True)
     seen = replace(snapshot(topic("orders", 3), missing=[1, 2, 3]), faults=(silence,), sources=("poll",))
     view = look(seen)
     assert [problem.key for problem in view.wrong] == ["cluster-unreachable"]

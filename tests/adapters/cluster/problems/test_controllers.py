@@ -10,27 +10,27 @@ import pytest
 from ktui.adapters.cluster.model import (
     NO_BROKER,
     NO_ZOOKEEPER,
-    AskedController,
     BrokerState,
     ClusterSnapshot,
     Controller,
-    Fault,
+    ControllerProbe,
     Mode,
     Quorum,
     QuorumReplica,
+    ReadFailure,
 )
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.book import ProblemsView
-from ktui.adapters.problems.model import About, Act, Effect, Kind, Severity
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.problems.model import ProblemImpact, ProblemKind, ProblemSubject, Severity, SuggestedAction
 from tests.adapters.cluster.clusters import broker
 
 
-def asked(controller: int, since: float | None = None, *, answers: bool | None = False) -> AskedController:
+def asked(controller: int, since: float | None = None, *, answers: bool | None = False) -> ControllerProbe:
     reason = None if answers else "connection refused"
-    return AskedController(controller, f"c:{controller}", answers, since, reason)
+    return ControllerProbe(controller, f"c:{controller}", answers, since, reason)
 
 
-def snapshot(*said: AskedController, **fields: object) -> ClusterSnapshot:
+def snapshot(*said: ControllerProbe, **fields: object) -> ClusterSnapshot:
     brokers = tuple(map(broker, (1, 2, 3)))
     made = ClusterSnapshot(
         mode=Mode.KRAFT, brokers=brokers, is_loaded=True, brokers_loaded=True, controllers=said
@@ -38,7 +38,7 @@ def snapshot(*said: AskedController, **fields: object) -> ClusterSnapshot:
     return replace(made, **fields)  # type: ignore[arg-type]
 
 
-def leaderless(*said: AskedController, **fields: object) -> ClusterSnapshot:
+def leaderless(*said: ControllerProbe, **fields: object) -> ClusterSnapshot:
     return snapshot(*said, has_no_controller=True, controller_reason="no quorum leader", **fields)
 
 
@@ -47,20 +47,20 @@ def led(*behind: int, voters: Sequence[int] = (101, 102, 103)) -> Quorum:
     return Quorum(voters[0], 7, 90, tuple(QuorumReplica(each, 9, 0, age) for each, age in ages.items()), ())
 
 
-def look(of: ClusterSnapshot) -> ProblemsView:
-    return ProblemWatch().check(of, now=1_000.0)
+def look(of: ClusterSnapshot) -> ProblemsSnapshot:
+    return ProblemDetector().check(of, now=1_000.0)
 
 
 @pytest.mark.parametrize("answers", [True, False])
 def test_without_any_broker_only_controllers_can_say_that_there_is_none(answers: bool) -> None:
-    silence = Fault(*NO_BROKER, "connection refused", since=42.0, blocks=True)
+    silence = ReadFailure(*NO_BROKER, "connection refused", since=42.0, blocks=True)
     seen = ClusterSnapshot(
         mode=Mode.KRAFT,
         has_no_controller=True,
         controllers=(asked(101, answers=answers),),
         faults=(silence,),
     )
-    wrong = [problem.key for problem in ProblemWatch().check(seen, now=100.0).counted_problems]
+    wrong = [problem.key for problem in ProblemDetector().check(seen, now=100.0).counted_problems]
     assert wrong == ["cluster-unreachable", *(["no-controller"] if answers else [])]
 
 
@@ -68,8 +68,8 @@ def test_a_lost_majority_is_one_red_problem_that_names_who_is_missing_since_the_
     view = look(leaderless(asked(101, 524.0), asked(102, 500.0), asked(103, answers=True)))
     (worst,) = view.counted_problems
     assert (worst.key, worst.severity, worst.since) == ("no-controller", Severity.RED, 524.0)
-    assert (worst.about, worst.next) == (About(controllers=(101, 102)), Act.START)
-    assert worst.effect == Effect(may_fail=-1, count=3)
+    assert (worst.about, worst.next) == (ProblemSubject(controllers=(101, 102)), SuggestedAction.START)
+    assert worst.effect == ProblemImpact(may_fail=-1, count=3)
     assert [(each.key, each.since, each.explained_by) for each in view.problems[1:]] == [
         ("controller-missing:102", 500.0, "no-controller"),
         ("controller-missing:101", 524.0, "no-controller"),
@@ -78,17 +78,25 @@ def test_a_lost_majority_is_one_red_problem_that_names_who_is_missing_since_the_
 
 def test_an_election_that_takes_long_needs_nobody_to_be_started():
     (problem,) = look(leaderless(*(asked(each, answers=True) for each in (101, 102, 103)))).problems
-    assert (problem.about.controllers, problem.next, problem.effect.may_fail) == ((), Act.WAIT, None)
+    assert (problem.about.controllers, problem.next, problem.effect.may_fail) == (
+        (),
+        SuggestedAction.WAIT,
+        None,
+    )
 
 
 def test_controllers_that_cannot_be_reached_from_here_are_not_counted_as_lacking():
     (problem,) = look(leaderless(*(asked(each, answers=None) for each in (101, 102, 103)))).problems
-    assert (problem.next, problem.effect.may_fail) == (Act.LOOK, None)
+    assert (problem.next, problem.effect.may_fail) == (SuggestedAction.LOOK, None)
 
 
 def test_before_anybody_was_asked_nobody_is_blamed():
     (problem,) = look(leaderless()).problems
-    assert (problem.about, problem.next, problem.effect) == (About(), Act.LOOK, Effect())
+    assert (problem.about, problem.next, problem.effect) == (
+        ProblemSubject(),
+        SuggestedAction.LOOK,
+        ProblemImpact(),
+    )
 
 
 def test_that_there_is_no_controller_is_known():
@@ -102,15 +110,19 @@ def test_a_silent_voter_is_amber_and_says_how_many_more_may_fail(voters: Sequenc
     seen = snapshot(*said, controller=Controller(101, 7, "quorum"), quorum=led(102, voters=voters))
     (problem,) = look(seen).problems
     assert (problem.key, problem.severity) == ("controller-missing:102", Severity.AMBER)
-    assert (problem.since, problem.reason, problem.next) == (910.0, "connection refused", Act.START)
-    assert problem.effect == Effect(may_fail=may_fail)
+    assert (problem.since, problem.reason, problem.next) == (
+        910.0,
+        "connection refused",
+        SuggestedAction.START,
+    )
+    assert problem.effect == ProblemImpact(may_fail=may_fail)
 
 
 def test_a_voter_that_answers_and_lacks_the_log_is_looked_at_not_started():
     said = (asked(101, answers=True), asked(102, answers=True))
     seen = snapshot(*said, controller=Controller(101, 7, "quorum"), quorum=led(102))
     (problem,) = look(seen).problems
-    assert (problem.key, problem.next) == ("controller-missing:102", Act.LOOK)
+    assert (problem.key, problem.next) == ("controller-missing:102", SuggestedAction.LOOK)
 
 
 def test_a_healthy_quorum_is_believed_whatever_was_said_before():
@@ -131,30 +143,36 @@ def test_a_node_that_is_broker_and_controller_is_one_problem():
 
 
 def test_a_silent_zookeeper_is_red_and_explains_that_there_is_no_controller():
-    silence = Fault(*NO_ZOOKEEPER, "ZooKeeper does not answer; its data is stale", since=42.0, blocks=True)
+    silence = ReadFailure(
+        *NO_ZOOKEEPER, "ZooKeeper does not answer; its data is stale", since=42.0, blocks=True
+    )
     seen = leaderless(mode=Mode.ZOOKEEPER, faults=(silence,), sources=("poll", "zookeeper"))
     view = look(seen)
     (worst,) = view.counted_problems
-    assert (worst.kind, worst.severity, worst.since) == (Kind.ZOOKEEPER_UNREACHABLE, Severity.RED, 42.0)
-    assert (worst.next, worst.reason) == (Act.START, "its data is stale")
+    assert (worst.kind, worst.severity, worst.since) == (
+        ProblemKind.ZOOKEEPER_UNREACHABLE,
+        Severity.RED,
+        42.0,
+    )
+    assert (worst.next, worst.reason) == (SuggestedAction.START, "its data is stale")
     assert view.by_key["no-controller"].explained_by == worst.key
 
 
 def test_a_zookeeper_that_never_answered_is_gone_since_nobody_knows():
-    silence = Fault(*NO_ZOOKEEPER, "connection refused", since=42.0, blocks=True)
+    silence = ReadFailure(*NO_ZOOKEEPER, "connection refused", since=42.0, blocks=True)
     worst = look(ClusterSnapshot(faults=(silence,))).worst
     assert worst is not None
-    assert (worst.kind, worst.is_at_least) == (Kind.ZOOKEEPER_UNREACHABLE, True)
+    assert (worst.kind, worst.is_at_least) == (ProblemKind.ZOOKEEPER_UNREACHABLE, True)
 
 
 def test_a_zookeeper_without_a_broker_is_a_cluster_that_does_not_answer():
     seen = leaderless(mode=Mode.ZOOKEEPER, brokers=(), sources=("zookeeper",))
     view = look(seen)
-    assert [problem.kind for problem in view.counted_problems] == [Kind.CLUSTER_UNREACHABLE]
+    assert [problem.kind for problem in view.counted_problems] == [ProblemKind.CLUSTER_UNREACHABLE]
     assert view.by_key["no-controller"].explained_by == "cluster-unreachable"
 
 
 def test_after_a_migration_nobody_needs_zookeeper():
-    silence = Fault(*NO_ZOOKEEPER, "connection refused", since=42.0, blocks=True)
+    silence = ReadFailure(*NO_ZOOKEEPER, "connection refused", since=42.0, blocks=True)
     seen = snapshot(controller=Controller(101, 7, "quorum"), quorum=led(), faults=(silence,))
     assert look(seen).problems == ()

@@ -10,10 +10,10 @@ import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems import lacking
-from ktui.adapters.cluster.problems.brokers import away
-from ktui.adapters.cluster.topics import Chunk, Topic
+from ktui.adapters.cluster.problems.brokers import check_down_brokers
+from ktui.adapters.cluster.topics import Topic, TopicChunk
 from ktui.adapters.live import problems
-from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.live.problems import ProblemDetector
 from ktui.adapters.problems.model import Problem
 from tests.tui.builders import NOW, large, quorum, without_broker_2
 
@@ -23,7 +23,7 @@ def counted(monkeypatch: pytest.MonkeyPatch) -> list[int]:
     """Topics of each count."""
     calls, original = list[int](), lacking._count_topic_deficits
 
-    def count(topics: object) -> lacking.Lacks:
+    def count(topics: object) -> lacking.DeficitCounts:
         some: list[Topic] = list(topics)  # type: ignore[call-overload]
         calls.append(len(some))
         return original(some)
@@ -33,7 +33,7 @@ def counted(monkeypatch: pytest.MonkeyPatch) -> list[int]:
 
 
 def test_what_did_not_change_is_not_counted_again(counted: list[int]) -> None:
-    seen, watch = without_broker_2(large(1_000, 2)), ProblemWatch()
+    seen, watch = without_broker_2(large(1_000, 2)), ProblemDetector()
     watch.check(seen, now=NOW)
     before = Counter(counted)
     first = next(iter(seen.topics))
@@ -48,10 +48,10 @@ def test_nothing_is_judged_again_while_only_the_log_of_the_controllers_grows(
 
     def rule(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         judged.append(snapshot)
-        yield from away(snapshot)
+        yield from check_down_brokers(snapshot)
 
-    monkeypatch.setattr(problems, "OF_THE_CLUSTER", (rule,))
-    seen, watch = without_broker_2(large(10, 2)), ProblemWatch()
+    monkeypatch.setattr(problems, "CLUSTER_CHECKS", (rule,))
+    seen, watch = without_broker_2(large(10, 2)), ProblemDetector()
     for epoch in range(3):
         view = watch.check(replace(seen, quorum=quorum(epoch=epoch)), now=NOW)
         assert [problem.key for problem in view.counted_problems] == ["broker-missing:2"]
@@ -62,15 +62,15 @@ def test_nothing_is_judged_again_while_only_the_log_of_the_controllers_grows(
 
 def test_a_count_that_failed_is_no_count(monkeypatch: pytest.MonkeyPatch) -> None:
     """Nor is one that another thread has begun."""
-    topics, original = without_broker_2(large(1_000, 2)).topics, lacking.lacks_among
+    topics, original = without_broker_2(large(1_000, 2)).topics, lacking.count_chunk_deficits
     left = iter(range(len(topics.chunks) - 1))
 
-    def count(chunk: Chunk) -> lacking.Lacks:
+    def count(chunk: TopicChunk) -> lacking.DeficitCounts:
         next(left)
         return original(chunk)
 
-    monkeypatch.setattr(lacking, "lacks_among", count)
+    monkeypatch.setattr(lacking, "count_chunk_deficits", count)
     with pytest.raises(StopIteration):
-        lacking.lacks_of(topics)
+        lacking.count_deficits(topics)
     monkeypatch.undo()
-    assert lacking.lacks_of(topics) == sum(map(Counter, map(original, topics.chunks)), Counter())
+    assert lacking.count_deficits(topics) == sum(map(Counter, map(original, topics.chunks)), Counter())

@@ -6,15 +6,15 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.model import HIDDEN, BrokerState, ClusterSnapshot, Fault
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.model import Act, Kind, Problem, Severity
-from ktui.tui.problems.words import shell_step, what
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
+from ktui.tui.problems.words import problem_title, shell_step
 from tests.tui.builders import NOW, broker, kraft, partition, small, topic, without_broker_2, zookeeper
 
 
 def notes(snapshot: ClusterSnapshot) -> tuple[Problem, ...]:
-    view = ProblemWatch().check(snapshot, now=NOW)
+    view = ProblemDetector().check(snapshot, now=NOW)
     found = tuple(problem for problem in view.problems if problem.severity is Severity.NOTE)
     assert not set(found) & set(view.counted_problems)
     return found
@@ -27,20 +27,24 @@ def test_a_healthy_cluster_has_none() -> None:
 def test_a_topic_with_one_copy_is_told_where_there_are_other_brokers() -> None:
     alone = topic("audit", [partition(0, (2,))])
     (told,) = notes(kraft([alone, topic("orders")]))
-    assert (told.key, what(told), told.next) == ("one-copy:audit", "audit has only one replica", Act.REASSIGN)
+    assert (told.key, problem_title(told), told.next) == (
+        "one-copy:audit",
+        "audit has only one replica",
+        SuggestedAction.REASSIGN,
+    )
     assert notes(kraft([alone], brokers=(broker(2),))) == ()
 
 
 def test_the_first_fifty_topics_are_named_and_the_others_are_one() -> None:
     told = notes(kraft([topic(f"t{number:03}", [partition(0, (2,))]) for number in range(600)]))
     assert [problem.about.topic for problem in told[:50]] == [f"t{number:03}" for number in range(50)]
-    assert [what(problem) for problem in told[50:]] == ["550 more topics have only one replica"]
+    assert [problem_title(problem) for problem in told[50:]] == ["550 more topics have only one replica"]
 
 
 def test_brokers_of_several_releases() -> None:
     brokers = (broker(1), broker(2, version="4.3"), broker(3), broker(4, BrokerState.MISSING, version="3.9"))
     told = notes(kraft([topic("a")], brokers=brokers))
-    assert [problem.reason for problem in told if problem.kind is Kind.VERSIONS_DIFFER] == [
+    assert [problem.reason for problem in told if problem.kind is ProblemKind.VERSIONS_DIFFER] == [
         "4.3 on 2; 4.4 on 1, 3"
     ]
 
@@ -51,17 +55,17 @@ def test_a_broker_that_was_emptied_is_missed_by_nobody(state: BrokerState) -> No
     (told,) = notes(kraft([topic("a")], brokers=brokers))
     assert (told.about.broker, told.next, shell_step(told)) == (
         4,
-        Act.UNREGISTER,
+        SuggestedAction.UNREGISTER,
         "start it, or unregister 4",
     )
-    hidden = Fault(*HIDDEN, "not permitted", NOW)
+    hidden = ReadFailure(*HIDDEN_TOPICS, "not permitted", NOW)
     assert notes(kraft([topic("a")], brokers=brokers, faults=(hidden,))) == (), "it may hold what is not seen"
 
 
 def test_zookeeper_forgets_a_broker_by_itself() -> None:
     brokers = (*(broker(number) for number in (1, 2, 3)), broker(4, BrokerState.MISSING))
     (told,) = notes(zookeeper([topic("a")], brokers=brokers))
-    assert (told.about.broker, told.next) == (4, Act.START)
+    assert (told.about.broker, told.next) == (4, SuggestedAction.START)
 
 
 def test_a_deletion_that_waits_for_a_broker_is_explained_by_it() -> None:
@@ -77,5 +81,5 @@ def test_a_deletion_that_waits_for_a_broker_is_explained_by_it() -> None:
 def test_leaders_that_are_elsewhere_can_be_given_back_once_all_brokers_are_there() -> None:
     rows = [partition(0, (1, 2, 3), leader=2), partition(1, (2, 3, 1))]
     (away,) = notes(kraft([topic("a", rows)]))
-    assert (away.next, what(away)) == (Act.ELECT, "1 non-preferred leader")
+    assert (away.next, problem_title(away)) == (SuggestedAction.ELECT, "1 non-preferred leader")
     assert notes(without_broker_2(small())) == ()

@@ -2,35 +2,35 @@
 
 from __future__ import annotations
 
-from ktui.adapters.cluster.model import CERTIFICATE, THROTTLE, ClusterSnapshot, Fault
-from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.cluster.model import CERTIFICATE, THROTTLE, ClusterSnapshot, ReadFailure
+from ktui.adapters.live.problems import ProblemDetector
 from ktui.adapters.problems.model import Problem, Severity
-from ktui.tui.problems.words import effect_words, shell_step, what
+from ktui.tui.problems.words import describe_effect, problem_title, shell_step
 from tests.tui.builders import NOW, kraft, topic
 
 DAY = 86_400.0
 
 
-def problems(*faults: Fault) -> tuple[Problem, ...]:
+def problems(*faults: ReadFailure) -> tuple[Problem, ...]:
     snapshot: ClusterSnapshot = kraft([topic("orders")], faults=faults)
-    return ProblemWatch().check(snapshot, now=NOW).problems
+    return ProblemDetector().check(snapshot, now=NOW).problems
 
 
-def ending(where: str, days: float, *, is_urgent: bool = False) -> Fault:
-    return Fault(CERTIFICATE, where, "expires", NOW, until=NOW + days * DAY, is_urgent=is_urgent)
+def ending(where: str, days: float, *, is_urgent: bool = False) -> ReadFailure:
+    return ReadFailure(CERTIFICATE, where, "expires", NOW, until=NOW + days * DAY, is_urgent=is_urgent)
 
 
 def test_a_certificate_that_many_brokers_show_is_one_problem() -> None:
     soon, later = problems(
         ending("one:9093", 20), ending("two:9093", 20), ending("of this client", 3, is_urgent=True)
     )
-    assert (soon.severity, what(soon), effect_words(soon.effect)) == (
+    assert (soon.severity, problem_title(soon), describe_effect(soon.effect)) == (
         Severity.RED,
         "certificate expiry: this client",
         "expires in 3d",
     )
     assert (later.severity, later.key) == (Severity.AMBER, "certificate-ends:2026-12-13")
-    assert what(later) == "certificate expiry: one:9093 and 1 more"
+    assert problem_title(later) == "certificate expiry: one:9093 and 1 more"
 
 
 def test_the_problem_stays_the_same_while_brokers_are_given_new_certificates_one_by_one() -> None:
@@ -40,7 +40,7 @@ def test_the_problem_stays_the_same_while_brokers_are_given_new_certificates_one
 
 
 def test_throttles_of_all_brokers_are_taken_off_together() -> None:
-    (left,) = problems(*(Fault(THROTTLE, f"broker {number}", "slow", NOW) for number in (1, 2)))
+    (left,) = problems(*(ReadFailure(THROTTLE, f"broker {number}", "slow", NOW) for number in (1, 2)))
     assert (left.key, left.severity) == ("throttle-left", Severity.AMBER)
-    assert what(left) == "leftover throttle on 2 brokers"
+    assert problem_title(left) == "leftover throttle on 2 brokers"
     assert shell_step(left) == "ktui partition reassignments --clear-throttle"

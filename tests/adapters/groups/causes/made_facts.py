@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, Final
 
-from ktui.adapters.groups.causes.facts import GroupFacts, OffsetMove, PartFacts, Roster, Unread
+from ktui.adapters.groups.causes.facts import GroupFacts, OffsetMove, PartitionFacts, Roster, UnreadRecord
 from ktui.adapters.groups.model import Member
 
 NOW: Final = 1_000_000.0
@@ -32,22 +32,22 @@ def commits(every_s: float, per_s: float, for_s: float = 300.0, until: float = N
 
 def part(
     index: int = 0, *, ends: Sequence[OffsetMove] = (), moves: Sequence[OffsetMove] = (), **given: Any
-) -> PartFacts:
+) -> PartitionFacts:
     """The newest of both is what it is now; the next record is unread since it was written."""
     end = given.pop("end", ends[-1].offset if ends else None)
     committed = given.pop("committed", moves[-1].offset if moves else None)
-    made = PartFacts(
+    made = PartitionFacts(
         TOPIC, index, committed, given.pop("start", 0), end, given.pop("stable", end), moves=tuple(moves),
         ends=tuple(ends), **{"seen_from": NOW - 600, "owner": member("reader", index), **given},
     )  # fmt: skip
     return made
 
 
-def unread(offset: int, age_s: float, key: bytes | None = b"k") -> Unread:
-    return Unread(offset, NOW - age_s, key)
+def unread(offset: int, age_s: float, key: bytes | None = b"k") -> UnreadRecord:
+    return UnreadRecord(offset, NOW - age_s, key)
 
 
-def group(*parts: PartFacts, **given: Any) -> GroupFacts:
+def group(*parts: PartitionFacts, **given: Any) -> GroupFacts:
     """Stable, with the members that hold its partitions."""
     owners = {one.owner.id: one.owner for one in parts if one.owner is not None}
     members = given.pop("members", tuple(owners.values()))

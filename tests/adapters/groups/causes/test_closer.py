@@ -15,14 +15,14 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import NoResponseError, RequestError
 from ktui.adapters.groups.causes import closer as module
-from ktui.adapters.groups.causes.closer import Kept, PartitionInspector
-from ktui.adapters.groups.causes.facts import OpenTransaction, PartFacts, Unread
-from ktui.adapters.groups.causes.unread_records import Next
+from ktui.adapters.groups.causes.closer import PartitionInspector, RetentionLimits
+from ktui.adapters.groups.causes.facts import OpenTransaction, PartitionFacts, UnreadRecord
+from ktui.adapters.groups.causes.unread_records import NextRecordResult
 from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from tests.adapters.groups.coordinators import TOPIC, snapshot_of
 from tests.support.clusters.log_cluster import LogCluster
 
-PART = PartFacts(TOPIC, 0, committed=10, start=0, end=100, stable=100)
+PART = PartitionFacts(TOPIC, 0, committed=10, start=0, end=100, stable=100)
 
 
 class Pool:
@@ -37,20 +37,20 @@ def clock(monkeypatch: pytest.MonkeyPatch) -> list[float]:
     return now
 
 
-def answers(monkeypatch: pytest.MonkeyPatch, *told: Kept | Exception) -> list[Any]:
+def answers(monkeypatch: pytest.MonkeyPatch, *told: RetentionLimits | Exception) -> list[Any]:
     """What the broker says of the retention, time after time."""
     left = list(told)
 
-    async def kept_by(_: object, topics: Sequence[str]) -> Mapping[str, Kept | RequestError]:
+    async def kept_by(_: object, topics: Sequence[str]) -> Mapping[str, RetentionLimits | RequestError]:
         answer = left.pop(0)
         if isinstance(answer, Exception):
             raise answer
         return dict.fromkeys(topics, answer)
 
-    async def read_next(*_: object, **__: object) -> Next:
-        return Next(Unread(10, 0.0, None))
+    async def read_next(*_: object, **__: object) -> NextRecordResult:
+        return NextRecordResult(UnreadRecord(10, 0.0, None))
 
-    monkeypatch.setattr(module, "kept_by", kept_by)
+    monkeypatch.setattr(module, "fetch_retention_limits", kept_by)
     monkeypatch.setattr(module, "read_next", read_next)
     return left
 
@@ -58,12 +58,18 @@ def answers(monkeypatch: pytest.MonkeyPatch, *told: Kept | Exception) -> list[An
 async def test_a_retention_that_could_not_be_read_is_asked_for_again(
     monkeypatch: pytest.MonkeyPatch, clock: list[float]
 ) -> None:
-    left = answers(monkeypatch, NoResponseError("no response within 5 s"), Kept(60.0), Kept(90.0))
+    left = answers(
+        monkeypatch, NoResponseError("no response within 5 s"), RetentionLimits(60.0), RetentionLimits(90.0)
+    )
     closer, there = PartitionInspector(Pool(), timeout_s=5), snapshot()  # type: ignore[arg-type]
     for _ in range(2):
         (part,), unknown = await closer.inspect(there, [PART], None)
         assert (part.retention_s, unknown) == (None, {"retention": "no response within 5 s"})
-    for passed_s, retention_s in ((module.FRESH_S, 60.0), (module.FRESH_S, 60.0), (60.0, 90.0)):
+    for passed_s, retention_s in (
+        (module.REFRESH_INTERVAL_S, 60.0),
+        (module.REFRESH_INTERVAL_S, 60.0),
+        (60.0, 90.0),
+    ):
         clock[0] += passed_s
         (part,), unknown = await closer.inspect(there, [PART], None)
         assert (part.retention_s, unknown) == (retention_s, {})
@@ -73,13 +79,13 @@ async def test_a_retention_that_could_not_be_read_is_asked_for_again(
 async def test_partitions_that_the_group_has_no_more_are_forgotten(
     monkeypatch: pytest.MonkeyPatch, clock: list[float]
 ) -> None:
-    answers(monkeypatch, Kept(), Kept())
+    answers(monkeypatch, RetentionLimits(), RetentionLimits())
     closer = PartitionInspector(Pool(), timeout_s=5)  # type: ignore[arg-type]
     await closer.inspect(snapshot(), [PART], None)
     assert any(TOPIC in str(value) for value in vars(closer).values())
     await closer.inspect(snapshot(), [], None)
     notes = [value for value in vars(closer).values() if isinstance(value, dict) and value]
-    assert notes == [{TOPIC: Kept()}]
+    assert notes == [{TOPIC: RetentionLimits()}]
 
 
 def snapshot() -> ClusterSnapshot:
@@ -96,11 +102,11 @@ async def test_the_verdict_on_a_transaction_is_refreshed_while_it_stays_open(
         in_the_future = time.time() + 3_600
         return OpenTransaction(7, 10, in_the_future, verdict=TransactionVerdict(pending.pop(0)))
 
-    async def read_next(*_: object, **__: object) -> Next:
-        return Next(None)
+    async def read_next(*_: object, **__: object) -> NextRecordResult:
+        return NextRecordResult(None)
 
-    answers(monkeypatch, Kept())
-    monkeypatch.setattr(module, "holder_of", holder_of)
+    answers(monkeypatch, RetentionLimits())
+    monkeypatch.setattr(module, "find_oldest_open_transaction", holder_of)
     monkeypatch.setattr(module, "read_next", read_next)
     closer = PartitionInspector(Pool(), timeout_s=5)  # type: ignore[arg-type]
     for status, held_s in zip(statuses, (0.0, 20.0), strict=True):

@@ -2,29 +2,29 @@
 
 from __future__ import annotations
 
-from ktui.adapters.groups.causes.facts import OffsetMove, PartFacts
-from ktui.adapters.groups.causes.history import KEPT_S, MemberHistory, PartHistory
+from ktui.adapters.groups.causes.facts import OffsetMove, PartitionFacts
+from ktui.adapters.groups.causes.history import HISTORY_WINDOW_S, GroupPartitionHistory, MemberHistory
 from ktui.adapters.groups.causes.pace import written_per_s
-from ktui.adapters.groups.causes.restless import WINDOW_S, restless
+from ktui.adapters.groups.causes.restless import WINDOW_S, flapping_members
 from ktui.adapters.groups.model import GroupDescription, Member
 
 
 def test_the_first_commit_of_all_is_one() -> None:
-    part = PartHistory(0.0)
+    part = GroupPartitionHistory(0.0)
     for at, offset in ((10.0, None), (11.0, 3), (12.0, None), (13.0, 3), (14.0, 5)):
         part.take_committed(at, offset)
     assert part.moves == [OffsetMove(11.0, 3), OffsetMove(14.0, 5)]
 
 
 def test_what_was_committed_before_the_first_look_is_none() -> None:
-    part = PartHistory(0.0)
+    part = GroupPartitionHistory(0.0)
     part.take_committed(10.0, 3)
     part.take_committed(11.0, 4)
     assert part.moves == [OffsetMove(11.0, 4)]
 
 
 def test_commits_of_the_log_go_on() -> None:
-    part = PartHistory(0.0)
+    part = GroupPartitionHistory(0.0)
     part.take_past([OffsetMove(1.0, 3), OffsetMove(2.0, 3), OffsetMove(3.0, 4)])
     part.take_committed(10.0, 4)
     part.take_committed(11.0, 6)
@@ -32,28 +32,28 @@ def test_commits_of_the_log_go_on() -> None:
 
 
 def test_a_screen_that_is_open_for_a_day_keeps_what_a_pace_is_told_by() -> None:
-    part = PartHistory(0.0)
+    part = GroupPartitionHistory(0.0)
     for at in range(0, 86_400, 2):
         part.take_end(OffsetMove(float(at), 100 * min(at, 80_000)))
         part.take_committed(float(at), at)
-    assert len(part.moves) <= KEPT_S / 2 + 2
-    assert (part.ends[0].at, part.ends[-1].at) == (86_398 - KEPT_S, 86_398)
+    assert len(part.moves) <= HISTORY_WINDOW_S / 2 + 2
+    assert (part.ends[0].at, part.ends[-1].at) == (86_398 - HISTORY_WINDOW_S, 86_398)
     assert len(part.ends) == 2
-    assert written_per_s(PartFacts("t", 0, ends=tuple(part.ends))) == 0
+    assert written_per_s(PartitionFacts("t", 0, ends=tuple(part.ends))) == 0
 
 
 def test_a_topic_that_is_made_anew_has_a_pace_of_its_own() -> None:
-    part = PartHistory(0.0)
+    part = GroupPartitionHistory(0.0)
     part.take_end(OffsetMove(10.0, 5_000_000))
     part.take_past_ends([OffsetMove(5.0, 4_000_000)])
-    assert written_per_s(PartFacts("t", 0, ends=tuple(part.ends))) == 200_000
+    assert written_per_s(PartitionFacts("t", 0, ends=tuple(part.ends))) == 200_000
     for at, end in ((20.0, 0), (30.0, 500)):
         part.take_end(OffsetMove(at, end))
-    assert written_per_s(PartFacts("t", 0, ends=tuple(part.ends))) == 50
+    assert written_per_s(PartitionFacts("t", 0, ends=tuple(part.ends))) == 50
 
 
 def test_who_commits_seldom_has_a_habit_all_the_same() -> None:
-    part = PartHistory(0.0)
+    part = GroupPartitionHistory(0.0)
     for number in range(100):
         part.take_committed(600.0 * number, number)
     assert [move.offset for move in part.moves] == list(range(80, 100))
@@ -66,4 +66,4 @@ def test_members_that_come_and_go_for_days_are_not_kept() -> None:
         members.take(10.0 * number, GroupDescription("g", "Stable", (one,), "range"))
         found.add(len(members.rosters))
     assert max(found) <= WINDOW_S / 10 + 2
-    assert restless(members.rosters, 50_000)
+    assert flapping_members(members.rosters, 50_000)

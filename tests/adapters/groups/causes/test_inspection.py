@@ -9,11 +9,11 @@ from typing import Any
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.groups.causes import inspection
 from ktui.adapters.groups.causes.facts import GroupFacts
-from ktui.adapters.groups.causes.inspection import Inspection
-from ktui.adapters.groups.causes.rules import judge
-from ktui.adapters.groups.causes.unsettled import is_unsettled
+from ktui.adapters.groups.causes.inspection import GroupInspection
+from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.groups.causes.unsettled import is_inconclusive
 from ktui.adapters.groups.past.commits import Commits
-from ktui.adapters.groups.past.model import GroupPast
+from ktui.adapters.groups.past.model import GroupLog
 from tests.adapters.client.connections.stub import METADATA, running
 from tests.adapters.groups import coordinators
 from tests.adapters.groups.coordinators import COMMITTED, RANGES, TOPIC, Coordinator, pool_of, snapshot_of
@@ -45,38 +45,38 @@ async def look(broker: Coordinator) -> GroupFacts:
         brokers = {1: broker.address}
         pool = pool_of(brokers)
         try:
-            return await Inspection(pool, lambda: snapshot_of(brokers), "g", timeout_s=5).poll()
+            return await GroupInspection(pool, lambda: snapshot_of(brokers), "g", timeout_s=5).poll()
         finally:
             await pool.close()
 
 
 async def test_who_deletes_what_it_has_read_has_lost_nothing(monkeypatch: Any) -> None:
     monkeypatch.setattr(coordinators, "START", COMMITTED + 3)
-    assert [str(one.cause) for one in judge(await look(Purging(["g"])))] == ["no-members"]
-    causes = {str(one.cause) for one in judge(await look(Coordinator(["g"])))}
+    assert [str(one.cause) for one in diagnose_lag(await look(Purging(["g"])))] == ["no-members"]
+    causes = {str(one.cause) for one in diagnose_lag(await look(Coordinator(["g"])))}
     assert causes == {"no-members", "records-lost"}
 
 
 async def test_a_group_whose_coordinator_has_just_changed_is_looked_at_again() -> None:
     facts = await look(Resigning(["g"]))
-    assert (judge(facts), is_unsettled(facts)) == ((), True)
+    assert (diagnose_lag(facts), is_inconclusive(facts)) == ((), True)
 
 
 async def test_what_was_committed_while_nobody_looked_has_the_time_of_the_log(monkeypatch: Any) -> None:
     log = [(1_000_000, COMMITTED)]
 
-    async def read_past(*_: object, **__: object) -> GroupPast:
+    async def read_past(*_: object, **__: object) -> GroupLog:
         commits = Commits(*(array("q", column) for column in zip(*log, strict=True)))
-        return GroupPast("g", {(TOPIC, 0): commits}, whole_from=0, read_at=log[-1][0])
+        return GroupLog("g", {(TOPIC, 0): commits}, whole_from=0, read_at=log[-1][0])
 
-    monkeypatch.setattr(inspection, "read_past", read_past)
-    monkeypatch.setattr(inspection, "UNSEEN_S", -1.0)
+    monkeypatch.setattr(inspection, "read_group_log", read_past)
+    monkeypatch.setattr(inspection, "MAX_POLL_GAP_S", -1.0)
     broker = Coordinator(["g"])
     async with running(broker):
         brokers = {1: broker.address}
         pool = pool_of(brokers)
         try:
-            watching = Inspection(pool, lambda: snapshot_of(brokers), "g", timeout_s=PATIENCE_S)
+            watching = GroupInspection(pool, lambda: snapshot_of(brokers), "g", timeout_s=PATIENCE_S)
             await watching.poll()
             log.append((2_000_000, COMMITTED + 1))
             monkeypatch.setattr(coordinators, "COMMITTED", COMMITTED + 1)

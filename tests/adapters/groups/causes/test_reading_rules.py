@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.groups.causes.finding import LagCause
-from ktui.adapters.groups.causes.rules import judge
+from ktui.adapters.groups.causes.rules import diagnose_lag
 from tests.adapters.groups.causes.made_facts import NOW, commits, group, member, part, unread, written
 
 
@@ -18,4 +18,4 @@ def test_what_a_member_read_before_it_got_stuck_is_not_its_pace(watched_s: int, 
         parts.append(
             part(index, ends=written(10), moves=moves, unread=left, owner=owner, watched_s=watched_s)
         )
-    assert {finding.cause for finding in judge(group(*parts))} == told
+    assert {finding.cause for finding in diagnose_lag(group(*parts))} == told

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 import pytest
 
-from ktui.adapters.groups.causes.closer import Kept, kept
+from ktui.adapters.groups.causes.closer import RetentionLimits, parse_retention_limits
 
 SEGMENT = {"segment.bytes": "100"}
 
@@ -14,14 +14,17 @@ SEGMENT = {"segment.bytes": "100"}
 @pytest.mark.parametrize(
     ("settings", "told"),
     [
-        ({"cleanup.policy": "delete", "retention.ms": "60000", "retention.bytes": "-1"}, Kept(60.0, None)),
+        (
+            {"cleanup.policy": "delete", "retention.ms": "60000", "retention.bytes": "-1"},
+            RetentionLimits(60.0, None),
+        ),
         (
             {"cleanup.policy": "compact,delete", "retention.ms": "-1", "retention.bytes": "500"},
-            Kept(None, 600),
+            RetentionLimits(None, 600),
         ),
-        ({"cleanup.policy": "compact", "retention.ms": "60000", "retention.bytes": "500"}, Kept()),
-        ({}, Kept()),
+        ({"cleanup.policy": "compact", "retention.ms": "60000", "retention.bytes": "500"}, RetentionLimits()),
+        ({}, RetentionLimits()),
     ],
 )
-def test_by_age_and_by_size(settings: Mapping[str, str], told: Kept) -> None:
-    assert kept({**SEGMENT, **settings}) == told
+def test_by_age_and_by_size(settings: Mapping[str, str], told: RetentionLimits) -> None:
+    assert parse_retention_limits({**SEGMENT, **settings}) == told

@@ -8,25 +8,25 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.groups.causes.facts import (
-    BrokerTrouble,
-    BusyKey,
+    BrokerIssue,
     GroupFacts,
+    HotKey,
     OffsetMove,
     OpenTransaction,
-    PartFacts,
+    PartitionFacts,
     Roster,
 )
 from ktui.adapters.groups.causes.finding import (
-    FallsBehind,
     Finding,
     LagCause,
-    Left,
-    Lost,
-    Nobody,
-    StandsStill,
+    LostRecordsEvidence,
+    MemberChurnEvidence,
+    NoMembersEvidence,
+    StuckRecordEvidence,
+    ThroughputEvidence,
 )
-from ktui.adapters.groups.causes.rules import judge
-from ktui.adapters.groups.causes.unsettled import is_unsettled
+from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.groups.causes.unsettled import is_inconclusive
 from tests.adapters.groups.causes.made_facts import (
     NOW,
     TOPIC,
@@ -40,7 +40,7 @@ from tests.adapters.groups.causes.made_facts import (
 
 
 def only(facts: GroupFacts) -> Finding:
-    (found,) = judge(facts)
+    (found,) = diagnose_lag(facts)
     return found
 
 
@@ -54,7 +54,7 @@ def test_a_member_that_does_not_get_past_a_record() -> None:
     found = only(group(read_up, stuck, behind_it))
     assert (found.cause, found.partition, found.offset, found.key) == (LagCause.STUCK_RECORD, 1, 7, b"poison")
     assert found.since == NOW - 40
-    assert found.evidence == StandsStill(43, "reader", ((TOPIC, 2),), at_once=1)
+    assert found.evidence == StuckRecordEvidence(43, "reader", ((TOPIC, 2),), at_once=1)
 
 
 def test_a_record_that_is_read_again_and_again_while_others_are_read() -> None:
@@ -66,8 +66,8 @@ def test_a_record_that_is_read_again_and_again_while_others_are_read() -> None:
 def test_a_member_that_died_looks_stuck_until_its_session_is_over() -> None:
     reader = member(session_s=None)
     silent = part(end=50, moves=commits(1, 1, 7, NOW - 40), unread=unread(7, 60), owner=reader)
-    assert judge(group(silent)) == ()
-    assert is_unsettled(group(silent))
+    assert diagnose_lag(group(silent)) == ()
+    assert is_inconclusive(group(silent))
     assert only(replace(group(silent), now=NOW + 8)).cause is LagCause.STUCK_RECORD
 
 
@@ -82,39 +82,39 @@ def test_a_member_that_gets_not_past_the_first_record_of_all() -> None:
     new = part(end=20, unread=unread(0, 60, b"poison"), begins_at=0)
     found = only(group(new))
     assert (found.cause, found.offset, found.key) == (LagCause.STUCK_RECORD, 0, b"poison")
-    assert found.evidence == StandsStill(20, "reader", has_begun=False, is_pause_known=False)
+    assert found.evidence == StuckRecordEvidence(20, "reader", has_begun=False, is_pause_known=False)
     younger = part(end=20, start=5, unread=unread(12, 60), begins_at=12, may_have_begun_before=True)
     found = only(group(younger))
     assert (found.partition, found.offset, found.key) == (0, None, None)
-    assert judge(group(part(end=20))) == ()
+    assert diagnose_lag(group(part(end=20))) == ()
 
 
 def test_a_new_group_that_may_commit_seldom() -> None:
     """One pause gives it time; where none is known, that is said."""
     twice = commits(240, 1, 240, NOW - 70)
     new = part(end=400, moves=twice, unread=unread(240, 200))
-    assert judge(group(new)) == ()
+    assert diagnose_lag(group(new)) == ()
     once = only(group(replace(new, moves=twice[1:])))
-    assert once.evidence == StandsStill(160, "reader", is_pause_known=False)
+    assert once.evidence == StuckRecordEvidence(160, "reader", is_pause_known=False)
 
 
 @pytest.mark.parametrize("age_s", [2, 25])
 def test_a_member_that_reads_in_batches_is_not_stuck(age_s: float) -> None:
     batches = commits(10, 1, until=NOW - age_s)
     facts = group(part(end=400, moves=batches, unread=unread(300, age_s)))
-    assert judge(facts) == ()
+    assert diagnose_lag(facts) == ()
 
 
 def test_a_member_that_takes_its_partitions_in_turn_is_not_stuck() -> None:
     waits = part(0, ends=written(10), moves=commits(0.1, 10, 20, NOW - 30), unread=unread(200, 200))
     read = part(1, ends=written(10), moves=commits(0.1, 10, 30), owner=waits.owner)
-    assert LagCause.STUCK_RECORD not in {one.cause for one in judge(group(waits, read))}
+    assert LagCause.STUCK_RECORD not in {one.cause for one in diagnose_lag(group(waits, read))}
 
 
 def test_a_record_that_has_just_come_is_not_one_that_is_left() -> None:
     idle = part(end=8, moves=commits(1, 1, 7, NOW - 500), unread=unread(7, 1))
-    assert judge(group(idle)) == ()
-    assert not is_unsettled(group(idle))
+    assert diagnose_lag(group(idle)) == ()
+    assert not is_inconclusive(group(idle))
 
 
 # Transactions
@@ -129,12 +129,12 @@ def test_an_open_transaction() -> None:
 
 def test_a_transaction_that_has_just_begun() -> None:
     facts = group(part(committed=6, end=10, stable=6, transaction=OpenTransaction(2001, 6, NOW - 2)))
-    assert judge(facts) == ()
-    assert is_unsettled(facts)
+    assert diagnose_lag(facts) == ()
+    assert is_inconclusive(facts)
 
 
 def test_what_is_behind_the_end_of_a_transaction_is_no_lag() -> None:
-    assert judge(group(part(committed=5, end=6, is_read_up=True, seen_from=NOW - 600))) == ()
+    assert diagnose_lag(group(part(committed=5, end=6, is_read_up=True, seen_from=NOW - 600))) == ()
 
 
 # Members
@@ -151,7 +151,7 @@ def rosters(*names: Sequence[str], every_s: float = 5.0) -> tuple[Roster, ...]:
 def test_members_that_come_and_go() -> None:
     seen = rosters(["a1", "b1"], ["b1"], ["a2", "b1"], ["b1"], ["a3", "b1"], ["b1"], ["a4", "b1"])
     found = only(group(part(end=5, committed=5), rosters=seen))
-    assert (found.cause, found.evidence) == (LagCause.MEMBERS_COME_AND_GO, Left("a", 3, 30.0))
+    assert (found.cause, found.evidence) == (LagCause.MEMBERS_COME_AND_GO, MemberChurnEvidence("a", 3, 30.0))
 
 
 def test_who_comes_and_goes_is_not_called_too_slow_as_well() -> None:
@@ -162,23 +162,23 @@ def test_who_comes_and_goes_is_not_called_too_slow_as_well() -> None:
 def test_all_members_deployed_anew_one_after_the_other() -> None:
     seen = rosters(["a1", "a2", "a3"], ["a2", "a3"], ["a2", "a3", "a4"], ["a3", "a4"], ["a3", "a4", "a5"],
                    ["a4", "a5"], ["a4", "a5", "a6"])  # fmt: skip
-    assert judge(group(part(end=5, committed=5), rosters=seen)) == ()
+    assert diagnose_lag(group(part(end=5, committed=5), rosters=seen)) == ()
 
 
 def test_a_rebalance_that_does_not_end() -> None:
     facts = group(members=(member(),), state="PreparingRebalance", moving_since=NOW - 20)
     assert only(facts).cause is LagCause.REBALANCING
     young = group(members=(member(),), state="PreparingRebalance", moving_since=NOW - 3)
-    assert judge(young) == ()
-    assert is_unsettled(young)
+    assert diagnose_lag(young) == ()
+    assert is_inconclusive(young)
 
 
 def test_nobody_there() -> None:
     left = part(end=9, moves=commits(1, 1, 5, NOW - 100), unread=unread(5, 60), owner=None)
     seen = (Roster(NOW - 200, {"a": "a"}), Roster(NOW - 99, {}))
     found = only(group(left, rosters=seen))
-    assert (found.cause, found.evidence, found.since) == (LagCause.NO_MEMBERS, Nobody(4), NOW - 99)
-    assert judge(group(part(end=5, committed=5, owner=None))) == ()
+    assert (found.cause, found.evidence, found.since) == (LagCause.NO_MEMBERS, NoMembersEvidence(4), NOW - 99)
+    assert diagnose_lag(group(part(end=5, committed=5, owner=None))) == ()
 
 
 def test_a_topic_that_no_member_reads_any_more() -> None:
@@ -189,12 +189,12 @@ def test_a_topic_that_no_member_reads_any_more() -> None:
     ]
     found = only(group(read, *old))
     assert (found.cause, found.topic, found.partition) == (LagCause.NO_MEMBERS, "old", None)
-    assert found.evidence == Nobody(80, has_others=True)
+    assert found.evidence == NoMembersEvidence(80, has_others=True)
 
 
 def test_a_reader_that_chooses_its_partitions_itself_is_there_as_long_as_it_commits() -> None:
     alone = part(end=310, moves=commits(5, 1, until=NOW - 4), unread=unread(300, 4), owner=None)
-    assert judge(group(alone, commits_without_members=True)) == ()
+    assert diagnose_lag(group(alone, commits_without_members=True)) == ()
     gone = part(end=310, moves=commits(5, 1, until=NOW - 60), unread=unread(300, 59), owner=None)
     found = only(group(gone, commits_without_members=True))
     assert (found.cause, found.since) == (LagCause.NO_MEMBERS, NOW - 60)
@@ -209,15 +209,15 @@ def test_a_record_that_ends_each_member_that_reads_it() -> None:
 
 def test_somebody_who_left_once_and_is_back_is_watched() -> None:
     facts = group(part(end=5, committed=5), rosters=rosters(["a1"], [], ["a2"]))
-    assert judge(facts) == ()
-    assert is_unsettled(facts)
+    assert diagnose_lag(facts) == ()
+    assert is_inconclusive(facts)
 
 
 def test_somebody_who_left_for_the_second_time_may_come_back() -> None:
     left = part(end=9, committed=5, unread=unread(5, 60), owner=None)
     facts = group(left, rosters=rosters(["a1"], [], ["a2"], []))
-    assert judge(facts) == ()
-    assert is_unsettled(facts)
+    assert diagnose_lag(facts) == ()
+    assert is_inconclusive(facts)
     later = replace(facts, now=NOW + 20)
     assert only(later).cause is LagCause.NO_MEMBERS
 
@@ -234,7 +234,7 @@ def test_somebody_who_came_back_again_and_again_and_now_stays_away() -> None:
 # Pace
 
 
-def slow(index: int, name: str, written_per_s: float = 50, read_per_s: float = 5) -> PartFacts:
+def slow(index: int, name: str, written_per_s: float = 50, read_per_s: float = 5) -> PartitionFacts:
     moves = commits(1, read_per_s)
     return part(index, ends=written(written_per_s), moves=moves, owner=member(name))
 
@@ -242,14 +242,14 @@ def slow(index: int, name: str, written_per_s: float = 50, read_per_s: float = 5
 def test_a_member_for_each_partition_and_all_too_slow() -> None:
     found = only(group(slow(0, "a"), slow(1, "b")))
     assert (found.cause, found.topic, found.partition) == (LagCause.TOO_SLOW, TOPIC, None)
-    assert isinstance(found.evidence, FallsBehind)
+    assert isinstance(found.evidence, ThroughputEvidence)
     assert (round(found.evidence.written), round(found.evidence.read)) == (100, 10)
 
 
 def test_fewer_members_than_needed() -> None:
     found = only(group(*(slow(index, "a", 10, 4) for index in range(6))))
     assert found.cause is LagCause.TOO_FEW_MEMBERS
-    assert isinstance(found.evidence, FallsBehind)
+    assert isinstance(found.evidence, ThroughputEvidence)
     assert (found.evidence.members, found.evidence.partitions, found.evidence.needed) == (1, 6, 3)
 
 
@@ -260,19 +260,19 @@ def test_partitions_that_a_slow_member_has_not_come_to_count_as_well() -> None:
     ]
     assert only(group(read, *waits)).cause is LagCause.TOO_FEW_MEMBERS
     not_yet = group(read, *(replace(one, begins_at=3_180) for one in waits))
-    assert judge(not_yet) == ()
-    assert is_unsettled(not_yet)
+    assert diagnose_lag(not_yet) == ()
+    assert is_inconclusive(not_yet)
 
 
 def test_a_member_that_is_late_with_one_of_its_partitions_has_not_too_many() -> None:
     late = part(0, ends=written(2), moves=commits(1, 1.2), owner=member("a"))
     read = part(1, ends=written(2), moves=commits(1, 2.13), owner=late.owner)
-    assert LagCause.TOO_FEW_MEMBERS not in {one.cause for one in judge(group(late, read))}
+    assert LagCause.TOO_FEW_MEMBERS not in {one.cause for one in diagnose_lag(group(late, read))}
 
 
 def test_one_partition_that_gets_most() -> None:
     hot = part(
-        1, ends=written(90), moves=commits(1, 9), owner=member("b"), busy_key=BusyKey(b"customer-1", 0.8)
+        1, ends=written(90), moves=commits(1, 9), owner=member("b"), busy_key=HotKey(b"customer-1", 0.8)
     )
     calm = [part(i, ends=written(2), moves=commits(1, 2.13), owner=member(str(i))) for i in (0, 2)]
     found = only(group(calm[0], hot, calm[1]))
@@ -285,12 +285,12 @@ def test_a_group_that_keeps_up(every_s: float) -> None:
     moves = tuple(
         OffsetMove(at, max(0, offset - 100)) for at, offset in commits(every_s, 50, until=NOW - every_s / 2)
     )
-    assert judge(group(part(ends=written(50), moves=moves))) == ()
+    assert diagnose_lag(group(part(ends=written(50), moves=moves))) == ()
 
 
 def test_a_group_that_catches_up() -> None:
     moves = tuple(OffsetMove(NOW - 30 + step, 200 * step) for step in range(30))
-    assert judge(group(part(ends=written(50), moves=moves))) == ()
+    assert diagnose_lag(group(part(ends=written(50), moves=moves))) == ()
 
 
 def test_a_burst_that_is_being_read() -> None:
@@ -301,7 +301,7 @@ def test_a_burst_that_is_being_read() -> None:
         OffsetMove(NOW, 2_000),
     )
     moves = tuple(OffsetMove(NOW - 19 + step, 40 * step) for step in range(19))
-    assert judge(group(part(ends=ends, moves=moves))) == ()
+    assert diagnose_lag(group(part(ends=ends, moves=moves))) == ()
 
 
 # Logs and brokers
@@ -309,16 +309,16 @@ def test_a_burst_that_is_being_read() -> None:
 
 def test_a_broker_that_was_silent_once_is_asked_again() -> None:
     facts = group(part(end=5, committed=5), is_awaited=True)
-    assert judge(facts) == ()
-    assert is_unsettled(facts)
+    assert diagnose_lag(facts) == ()
+    assert is_inconclusive(facts)
 
 
 def test_records_lost_and_about_to_be() -> None:
     lost = only(group(part(start=40, end=90, committed=10)))
-    assert (lost.cause, lost.offset, lost.evidence) == (LagCause.RECORDS_LOST, 10, Lost(30))
+    assert (lost.cause, lost.offset, lost.evidence) == (LagCause.RECORDS_LOST, 10, LostRecordsEvidence(30))
     soon = part(end=90, moves=commits(1, 0.01), unread=unread(3, 550), retention_s=600)
-    found = next(one for one in judge(group(soon)) if one.cause is LagCause.RECORDS_LOST)
-    assert found.evidence == Lost(0, NOW + 50)
+    found = next(one for one in diagnose_lag(group(soon)) if one.cause is LagCause.RECORDS_LOST)
+    assert found.evidence == LostRecordsEvidence(0, NOW + 50)
 
 
 @pytest.mark.parametrize(
@@ -343,7 +343,9 @@ def test_records_about_to_be_lost_as_their_partition_is_full(
         unread=unread(committed, age_s),
         fullness=fullness,
     )
-    assert [one.evidence for one in judge(group(late))] == ([Lost(0)] if is_warned else [])
+    assert [one.evidence for one in diagnose_lag(group(late))] == (
+        [LostRecordsEvidence(0)] if is_warned else []
+    )
 
 
 def test_committed_beyond_the_end() -> None:
@@ -352,7 +354,7 @@ def test_committed_beyond_the_end() -> None:
 
 
 def test_trouble_of_a_broker() -> None:
-    trouble = BrokerTrouble(3, "connection refused", NOW - 9, (TOPIC, 4))
+    trouble = BrokerIssue(3, "connection refused", NOW - 9, (TOPIC, 4))
     found = only(group(part(4), troubles=(trouble,)))
     assert (found.cause, found.topic, found.partition, found.since) == (
         LagCause.BROKER_TROUBLE,
@@ -369,20 +371,20 @@ def test_the_clock_of_this_machine_makes_no_healthy_group_stuck(ahead_s: float) 
         ends=written(100), moves=commits(5, 100, until=NOW - 2), unread=unread(30_000, 2), watched_s=0.0
     )
     seen = replace(group(reads), now=NOW + ahead_s)
-    assert judge(seen) == ()
-    assert is_unsettled(seen) is (ahead_s > 0)
+    assert diagnose_lag(seen) == ()
+    assert is_inconclusive(seen) is (ahead_s > 0)
     alone = replace(reads, owner=None)
-    assert judge(replace(group(alone, commits_without_members=True), now=NOW + ahead_s)) == ()
+    assert diagnose_lag(replace(group(alone, commits_without_members=True), now=NOW + ahead_s)) == ()
 
 
 def test_who_is_seen_to_commit_nothing_for_longer_than_usual_is_stuck() -> None:
     stands = part(ends=written(100), moves=commits(5, 100, until=NOW - 90), unread=unread(30_000, 90))
-    told = [judge(group(replace(stands, watched_s=watched_s))) for watched_s in (0.0, 7.0, 8.0)]
+    told = [diagnose_lag(group(replace(stands, watched_s=watched_s))) for watched_s in (0.0, 7.0, 8.0)]
     assert [[str(one.cause) for one in found] for found in told] == [[], [], ["stuck-record"]]
 
 
 def test_a_transaction_is_seen_to_stay_open_before_it_is_told() -> None:
     open_one = OpenTransaction(7, 50, NOW - 60, "billing-tx", 90.0)
     waits = part(end=90, committed=50, transaction=open_one, held_s=1.0)
-    assert (judge(group(waits)), is_unsettled(group(waits))) == ((), True)
-    assert [str(one.cause) for one in judge(group(replace(waits, held_s=5.0)))] == ["open-transaction"]
+    assert (diagnose_lag(group(waits)), is_inconclusive(group(waits))) == ((), True)
+    assert [str(one.cause) for one in diagnose_lag(group(replace(waits, held_s=5.0)))] == ["open-transaction"]

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
-from ktui.adapters.groups.causes.facts import BrokerTrouble
-from ktui.adapters.groups.causes.inspection import OFFSETS, coordinator_trouble, leaderless
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.groups.causes.facts import BrokerIssue
+from ktui.adapters.groups.causes.inspection import OFFSETS, coordinator_issue, leaderless_issues
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 
 GONE = "it hosts the partition and is unavailable"
@@ -23,20 +23,18 @@ def cluster(*, leader: int) -> ClusterSnapshot:
 
 def test_partitions_without_a_leader() -> None:
     keys = {("orders", 0), ("orders", 1), ("orders", 7), ("none", 0)}
-    assert list(leaderless(cluster(leader=-1), keys)) == [BrokerTrouble(3, GONE, NOW - 9, ("orders", 1))]
-    assert list(leaderless(cluster(leader=3), keys)) == []
+    assert list(leaderless_issues(cluster(leader=-1), keys)) == [BrokerIssue(3, GONE, NOW - 9, ("orders", 1))]
+    assert list(leaderless_issues(cluster(leader=3), keys)) == []
 
 
 def test_the_partition_that_keeps_the_group_has_no_leader() -> None:
-    found = coordinator_trouble(cluster(leader=-1), "billing", ())
-    assert found == BrokerTrouble(3, GONE, NOW - 9, (OFFSETS, 0))
+    found = coordinator_issue(cluster(leader=-1), "billing", ())
+    assert found == BrokerIssue(3, GONE, NOW - 9, (OFFSETS, 0))
 
 
 def test_the_coordinator_does_not_answer() -> None:
-    fault = Fault("list of groups", "broker 3", "no response within 5 s", NOW)
-    assert coordinator_trouble(cluster(leader=3), "billing", (fault,)) == BrokerTrouble(
-        3, fault.reason, NOW - 9
-    )
-    assert coordinator_trouble(cluster(leader=3), "billing", ()) is None
+    fault = ReadFailure("list of groups", "broker 3", "no response within 5 s", NOW)
+    assert coordinator_issue(cluster(leader=3), "billing", (fault,)) == BrokerIssue(3, fault.reason, NOW - 9)
+    assert coordinator_issue(cluster(leader=3), "billing", ()) is None
     other = replace(fault, where="broker 2")
-    assert coordinator_trouble(cluster(leader=3), "billing", (other,)) is None
+    assert coordinator_issue(cluster(leader=3), "billing", (other,)) is None

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ktui.adapters.groups.model import GroupType, Member
-from ktui.adapters.groups.past.events import PastKind, events_of, members_at
-from ktui.adapters.groups.past.history import Behind, GroupHistory, LagPoint
-from ktui.adapters.groups.past.model import Generation, GroupPast
+from ktui.adapters.groups.past.events import GroupEventKind, group_events, members_at
+from ktui.adapters.groups.past.history import GroupHistory, LagPeriod, LagPoint
+from ktui.adapters.groups.past.model import Generation, GroupLog
 
 ONE, TWO = (Member(f"m-{name}", None, name, "10.0.0.7", None) for name in ("one", "two"))
 GENERATIONS = (
@@ -20,17 +20,17 @@ GENERATIONS = (
 
 
 def test_who_came_and_who_left_and_when_it_was_behind() -> None:
-    behind = Behind(50, 70, LagPoint(60, {("t", 0): 7}, is_behind=True), was_so_before=False)
-    past = GroupPast("g", generations=GENERATIONS, whole_from=0, read_at=100)
-    events = events_of(GroupHistory(past, 0, behind=(behind,)))
+    behind = LagPeriod(50, 70, LagPoint(60, {("t", 0): 7}, is_behind=True), was_so_before=False)
+    past = GroupLog("g", generations=GENERATIONS, whole_from=0, read_at=100)
+    events = group_events(GroupHistory(past, 0, behind=(behind,)))
     assert [(event.at_ms, event.kind, event.members) for event in events] == [
-        (10, PastKind.CREATED, None),
-        (20, PastKind.REBALANCED, 1),
-        (40, PastKind.REBALANCED, 2),
-        (50, PastKind.FELL_BEHIND, None),
-        (60, PastKind.REBALANCED, 1),
-        (70, PastKind.CAUGHT_UP, None),
-        (80, PastKind.DELETED, None),
+        (10, GroupEventKind.CREATED, None),
+        (20, GroupEventKind.REBALANCED, 1),
+        (40, GroupEventKind.REBALANCED, 2),
+        (50, GroupEventKind.FELL_BEHIND, None),
+        (60, GroupEventKind.REBALANCED, 1),
+        (70, GroupEventKind.CAUGHT_UP, None),
+        (80, GroupEventKind.DELETED, None),
     ]
     assert [(event.joined, event.left) for event in events[1:5]] == [
         ((ONE,), ()), ((TWO,), ()), ((), ()), ((), (ONE,)),
@@ -39,9 +39,9 @@ def test_who_came_and_who_left_and_when_it_was_behind() -> None:
 
 
 def test_what_was_before_the_time_that_is_asked_for_is_known_and_not_told() -> None:
-    past = GroupPast("g", generations=GENERATIONS, whole_from=0, read_at=100)
-    assert [event.at_ms for event in events_of(GroupHistory(past, 50))] == [60, 80]
-    assert events_of(GroupHistory(past, 50))[0].left == (ONE,)
+    past = GroupLog("g", generations=GENERATIONS, whole_from=0, read_at=100)
+    assert [event.at_ms for event in group_events(GroupHistory(past, 50))] == [60, 80]
+    assert group_events(GroupHistory(past, 50))[0].left == (ONE,)
     assert [members_at(GENERATIONS, at) for at in (5, 45, 90)] == [None, 2, 0]
 
 
@@ -54,10 +54,10 @@ def test_a_static_member_that_restarts_is_no_rebalance_and_another_protocol_no_d
         Generation(50, 2, (), is_deleted=True),
         Generation(60, 2, (TWO,)),
     )
-    past = GroupPast("g", generations=generations, whole_from=0, read_at=100)
-    events = events_of(GroupHistory(past, 0))
+    past = GroupLog("g", generations=generations, whole_from=0, read_at=100)
+    events = group_events(GroupHistory(past, 0))
     assert [event.kind for event in events] == [
-        PastKind.CREATED, PastKind.REBALANCED, PastKind.RESTARTED, PastKind.CHANGED_TYPE, PastKind.DELETED,
-        PastKind.REBALANCED,
+        GroupEventKind.CREATED, GroupEventKind.REBALANCED, GroupEventKind.RESTARTED, GroupEventKind.CHANGED_TYPE, GroupEventKind.DELETED,
+        GroupEventKind.REBALANCED,
     ]  # fmt: skip
     assert (events[2].left, events[2].joined) == ((ONE,), (again,))

@@ -4,21 +4,25 @@ from __future__ import annotations
 
 import struct
 
-from ktui.adapters.common.steps import at_once
+from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups.model import GroupType
-from ktui.adapters.groups.past.folding import OwnRecord, fold
+from ktui.adapters.groups.past.folding import GroupMetadataRecord, build_generations
 from ktui.adapters.groups.past.model import Generation
 
 CLASSIC, EPOCH = (struct.pack(">hh1s", kind, 1, b"g") for kind in (2, 3))
 IN_EPOCH_7 = struct.pack(">hib", 0, 7, 0)
 
 
-def generations(*records: OwnRecord) -> tuple[Generation, ...]:
-    return at_once(fold(records, 0, {}, is_complete=True)).generations
+def generations(*records: GroupMetadataRecord) -> tuple[Generation, ...]:
+    return run_steps_sync(build_generations(records, 0, {}, is_complete=True)).generations
 
 
 def test_a_group_that_is_removed_and_made_in_one_write_has_changed_its_protocol() -> None:
-    (one,) = generations(OwnRecord(4, 50, CLASSIC, None), OwnRecord(5, 50, EPOCH, IN_EPOCH_7))
+    (one,) = generations(
+        GroupMetadataRecord(4, 50, CLASSIC, None), GroupMetadataRecord(5, 50, EPOCH, IN_EPOCH_7)
+    )
     assert (one.number, one.is_deleted, one.new_type) == (7, False, GroupType.CONSUMER)
-    removed, made = generations(OwnRecord(4, 50, CLASSIC, None), OwnRecord(5, 51, EPOCH, IN_EPOCH_7))
+    removed, made = generations(
+        GroupMetadataRecord(4, 50, CLASSIC, None), GroupMetadataRecord(5, 51, EPOCH, IN_EPOCH_7)
+    )
     assert (removed.is_deleted, made.new_type) == (True, None)

@@ -14,13 +14,13 @@ from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.past import history as module
 from ktui.adapters.groups.past.commits import Commits
 from ktui.adapters.groups.past.history import (
-    MOST_LOOKUPS,
-    MOST_SEARCHED,
+    MAX_LOOKUPS,
+    MAX_SEARCH_LOOKUPS,
     GroupHistory,
     behind_since,
-    history_of,
+    compute_history,
 )
-from ktui.adapters.groups.past.model import GroupPast
+from ktui.adapters.groups.past.model import GroupLog
 from tests.adapters.groups.coordinators import TOPIC, snapshot_of
 
 NOW_MS = 1_700_000_000_000
@@ -80,8 +80,8 @@ async def history(
     times = array("q", range(NOW_MS - HOUR_MS, NOW_MS, 10_000))
     commits = Commits(times, array("q", bytes(8 * len(times))))
     of_all = {(TOPIC, index): commits for index in range(partitions)}
-    past = GroupPast("g", of_all, (), NOW_MS - HOUR_MS, NOW_MS)
-    told = await history_of(None, TopicMap.of(topics), past, 0)  # type: ignore[arg-type]
+    past = GroupLog("g", of_all, (), NOW_MS - HOUR_MS, NOW_MS)
+    told = await compute_history(None, TopicMap.of(topics), past, 0)  # type: ignore[arg-type]
     return told, made[0].asked
 
 
@@ -90,7 +90,7 @@ async def test_the_past_of_a_large_group_costs_little_more_than_that_of_a_small_
     monkeypatch: pytest.MonkeyPatch, partitions: int
 ) -> None:
     told, asked = await history(monkeypatch, partitions, snapshot_of({}).topics)
-    assert asked <= max(MOST_LOOKUPS, 6 * partitions) + MOST_SEARCHED
+    assert asked <= max(MAX_LOOKUPS, 6 * partitions) + MAX_SEARCH_LOOKUPS
     (behind,) = told.behind
     assert abs(behind.began_ms - LATE_FROM_MS) < 60_000
     assert behind.ended_ms is not None
@@ -123,9 +123,9 @@ async def test_who_was_late_where_the_log_begins_was_so_before(monkeypatch: pyte
         (TOPIC, index): Commits(times, array("q", bytes(8 * len(times))))
         for index, times in ((11, well), (0, late))
     }
-    past = GroupPast("g", commits, (), first, NOW_MS)
+    past = GroupLog("g", commits, (), first, NOW_MS)
     assert await behind_since(None, TopicMap(), past) is None  # type: ignore[arg-type]
-    (behind,) = (await history_of(None, TopicMap(), past, 0)).behind  # type: ignore[arg-type]
+    (behind,) = (await compute_history(None, TopicMap(), past, 0)).behind  # type: ignore[arg-type]
     assert behind.was_so_before
 
 

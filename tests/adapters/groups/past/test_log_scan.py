@@ -6,9 +6,9 @@ import struct
 
 import pytest
 
-from ktui.adapters.client.batches.walk import walk
+from ktui.adapters.client.batches.walk import parse_batches
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.steps import at_once
+from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups.past.commits import Commit, Commits
 from ktui.adapters.groups.past.log_scan import LogScan
 from ktui.adapters.groups.past.partition_of import partition_of
@@ -36,11 +36,11 @@ def ending(at: int, kind: int, producer: int) -> bytes:
 
 def read(*batches: bytes, end: int, pieces: int = 1) -> tuple[LogScan, dict[TopicPartition, Commits]]:
     data, scan = b"".join(batches), LogScan("g", end)
-    walked = walk(data, 0, len(data))
+    walked = parse_batches(data, 0, len(data))
     step = -(-len(walked) // pieces)
     for first in reversed(range(0, len(walked), step)):
-        at_once(scan.take(data, walked[first : first + step + 1]))
-    return scan, at_once(scan.commits())
+        run_steps_sync(scan.take(data, walked[first : first + step + 1]))
+    return scan, run_steps_sync(scan.commits())
 
 
 @pytest.mark.parametrize("pieces", [1, 2, 3])

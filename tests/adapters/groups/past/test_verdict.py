@@ -14,7 +14,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.groups.past import history as module
 from ktui.adapters.groups.past.commits import Commits
-from ktui.adapters.groups.past.model import Generation, GroupPast
+from ktui.adapters.groups.past.model import Generation, GroupLog
 from ktui.tui.cli.groups.history import history_lines
 from tests.adapters.client.fake_cluster import FakeCluster
 from tests.adapters.groups.coordinators import TOPIC, snapshot_of
@@ -57,8 +57,8 @@ async def verdict(
     times = array("q", (now_ms - 1000 * age_s for age_s, _ in commits))
     generation = Generation(times[0], 1, (READER,) if has_members else ())
     log = {KEY: Commits(times, array("q", (offset for _, offset in commits)))}
-    past = GroupPast("g", log, (generation,), times[0], now_ms)
-    history = await module.history_of(pool, snapshot_of({}).topics, past, 0)
+    past = GroupLog("g", log, (generation,), times[0], now_ms)
+    history = await module.compute_history(pool, snapshot_of({}).topics, past, 0)
     return "\n".join(history_lines(history, 100))
 
 

@@ -14,7 +14,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.find_coordinator import find_coordinator
 from ktui.adapters.common.errors import AuthorizationError, ProtocolError, RequestError
-from ktui.adapters.common.steps import at_once
+from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups.model import Committed, GroupDescription, GroupType, Member
 from ktui.adapters.groups.requests.describe_groups import describe_groups, group_operations, read_assignment
 from ktui.adapters.groups.requests.group_offsets import decode_offsets, fetch_offsets, fetch_share_offsets
@@ -96,12 +96,12 @@ def test_broken_lists_are_refused_or_read_as_kio_reads_them(version: int) -> Non
     data = response(LIST, version, {"groups": [row(f"group-{n}" * n) for n in range(6)]})
     for end in range(len(data)):
         with pytest.raises(ProtocolError):
-            at_once(decode_groups(data[:end], version, 1))
+            run_steps_sync(decode_groups(data[:end], version, 1))
     for _ in range(300):
         broken = bytearray(data)
         broken[rng.randrange(len(broken))] ^= 1 << rng.randrange(8)
         try:
-            told = at_once(decode_groups(bytes(broken), version, 1))
+            told = run_steps_sync(decode_groups(bytes(broken), version, 1))
             oracle, _ = entity_reader(load_response_schema(LIST, version))(bytes(broken), 0)
         except (ProtocolError, RequestError, ValueError):
             continue
@@ -229,18 +229,18 @@ def test_broken_offsets_are_refused_or_read_as_kio_reads_them(version: int) -> N
     rng = random.Random(version)
     topics = {"topics": [offsets(name, 5, -1, 7)["topics"][0] for name in ("orders", "payments")]}
     data = response(OFFSETS, version, {"groups": [{"group_id": "a", **topics}]} if version >= 8 else topics)
-    whole = at_once(decode_offsets(data, version, "a"))
+    whole = run_steps_sync(decode_offsets(data, version, "a"))
     assert whole == {
         "a": {(t, i): Committed(at) for t in ("orders", "payments") for i, at in ((0, 5), (2, 7))}
     }
     for end in range(len(data)):
         with pytest.raises(ProtocolError):
-            at_once(decode_offsets(data[:end], version, "a"))
+            run_steps_sync(decode_offsets(data[:end], version, "a"))
     for _ in range(300):
         broken = bytearray(data)
         broken[rng.randrange(len(broken))] ^= 1 << rng.randrange(8)
         try:
-            told = at_once(decode_offsets(bytes(broken), version, "a"))
+            told = run_steps_sync(decode_offsets(bytes(broken), version, "a"))
             oracle, _ = entity_reader(load_response_schema(OFFSETS, version))(bytes(broken), 0)
         except (ProtocolError, SerialError, ValueError):
             continue

@@ -15,9 +15,9 @@ from ktui.adapters.cluster.events import (
     TopicsReplaced,
     TopicState,
 )
-from ktui.adapters.common.steps import at_once
-from ktui.adapters.metadata_log.decoding.batch_decoder import decode
-from ktui.adapters.metadata_log.decoding.batches import Damaged, LogBatch, batches
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.metadata_log.decoding.batch_decoder import decode_metadata_batch
+from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError, LogBatch, iter_log_batches
 from ktui.adapters.metadata_log.decoding.records import UnreadableRecord
 from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.plain_log import (
@@ -61,7 +61,7 @@ def test_events_add_up_to_the_state_record_by_record(seed: int) -> None:
     for records in [work.registrations(), *work.steps(60)]:
         if not records:
             continue
-        batch = next(batches(batch_of(records, base)))
+        batch = next(iter_log_batches(batch_of(records, base)))
         assert batch.last_offset == base + len(records) - 1
         base += len(records)
         plain.replay(records)
@@ -86,9 +86,9 @@ def test_a_snapshot_is_the_same_state_however_it_is_cut_into_batches() -> None:
     for size in (1, 7, 100, len(records)):
         image = MetadataImage()
         for at in range(0, len(records), size):
-            for batch in batches(batch_of(records[at : at + size], at)):
-                at_once(image.load_batch(batch))
-        events = at_once(image.full_state_events(Stamp(SourceName.METADATA_LOG, NOW)))
+            for batch in iter_log_batches(batch_of(records[at : at + size], at)):
+                run_steps_sync(image.load_batch(batch))
+        events = run_steps_sync(image.full_state_events(Stamp(SourceName.METADATA_LOG, NOW)))
         topics: dict[str, TopicState] = {}
         folded(events, topics)
         assert told_by(topics.values()) == plain.told()
@@ -155,7 +155,7 @@ def test_broken_records_are_counted_and_never_make_a_wrong_row(seed: int) -> Non
         records, unreadable = plainly(raw)
         image, plain = MetadataImage(), PlainState()
         for part in (batch_of(start), raw):
-            for batch in batches(part):
+            for batch in iter_log_batches(part):
                 image.apply_batch(batch, seen_at=NOW)
         plain.replay(start)
         plain.replay(records)
@@ -172,8 +172,8 @@ def test_broken_bytes_of_batches_are_an_error_with_a_place_and_never_a_crash(see
         data = mutated(rng, whole)
         read = readable(data)
         for batch in read:
-            at_once(decode(batch))
-        assert {batch.records for batch in read} <= {batch.records for batch in batches(whole)}
+            run_steps_sync(decode_metadata_batch(batch))
+        assert {batch.records for batch in read} <= {batch.records for batch in iter_log_batches(whole)}
 
 
 def test_random_bytes_are_no_batches() -> None:
@@ -185,14 +185,18 @@ def test_random_bytes_are_no_batches() -> None:
 def readable(data: bytes) -> list[LogBatch]:
     """The batches before the first that is damaged."""
     read: list[LogBatch] = []
-    with suppress(Damaged):
-        read.extend(batches(data))
+    with suppress(CorruptLogBatchError):
+        read.extend(iter_log_batches(data))
     return read
 
 
 def test_every_version_of_every_type_is_read() -> None:
     for kind, version in every_version():
-        change = at_once(decode(next(iter(batches(batch_of([Record(kind, made_up(kind), version)]))))))
+        change = run_steps_sync(
+            decode_metadata_batch(
+                next(iter(iter_log_batches(batch_of([Record(kind, made_up(kind), version)]))))
+            )
+        )
         assert not any(isinstance(one, UnreadableRecord) for one in change), (kind, version)
 
 

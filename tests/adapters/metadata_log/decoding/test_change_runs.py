@@ -4,11 +4,11 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.cluster.replica_sets import number_of
-from ktui.adapters.common.steps import at_once
-from ktui.adapters.metadata_log.decoding.batch_decoder import decode
-from ktui.adapters.metadata_log.decoding.batches import batches
-from ktui.adapters.metadata_log.decoding.partition_records import MOST_PARTITIONS
+from ktui.adapters.cluster.replica_sets import intern_replicas
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.metadata_log.decoding.batch_decoder import decode_metadata_batch
+from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
+from ktui.adapters.metadata_log.decoding.partition_records import MAX_TOPIC_PARTITIONS
 from ktui.adapters.metadata_log.decoding.records import (
     ISR_UNCHANGED,
     LEADER_UNCHANGED,
@@ -27,7 +27,7 @@ def change(index: int, **more: Any) -> Record:
 
 
 def decoded(*records: Record) -> list[MetadataChange]:
-    return at_once(decode(next(batches(batch_of(records)))))
+    return run_steps_sync(decode_metadata_batch(next(iter_log_batches(batch_of(records)))))
 
 
 def test_a_storm_is_rows_in_its_order_whatever_their_shapes() -> None:
@@ -46,7 +46,7 @@ def test_a_storm_is_rows_in_its_order_whatever_their_shapes() -> None:
             record.fields["partition"],
             (
                 record.fields.get("leader", LEADER_UNCHANGED),
-                number_of(record.fields["isr"]) if "isr" in record.fields else ISR_UNCHANGED,
+                intern_replicas(record.fields["isr"]) if "isr" in record.fields else ISR_UNCHANGED,
             ),
         )
         for record in records
@@ -66,6 +66,6 @@ def test_what_tells_more_than_leader_and_isr_is_read_by_itself(more: dict[str, A
 
 
 def test_an_index_that_cannot_be_is_malformed_in_a_run_too() -> None:
-    changes = decoded(*(change(index, isr=[1]) for index in (*range(40), MOST_PARTITIONS, -1)))
+    changes = decoded(*(change(index, isr=[1]) for index in (*range(40), MAX_TOPIC_PARTITIONS, -1)))
     assert [each.is_malformed for each in changes if isinstance(each, UnreadableRecord)] == [True, True]
     assert sum(len(each.topics) for each in changes if isinstance(each, PartitionChangeRun)) == 40

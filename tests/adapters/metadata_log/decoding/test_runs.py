@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 
 from ktui.adapters.cluster.partitions import partitions
-from ktui.adapters.common.steps import at_once
-from ktui.adapters.metadata_log.decoding.batch_decoder import decode
-from ktui.adapters.metadata_log.decoding.batches import batches
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.metadata_log.decoding.batch_decoder import decode_metadata_batch
+from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
 from ktui.adapters.metadata_log.decoding.records import (
     MetadataChange,
     PartitionRun,
@@ -36,7 +36,7 @@ def topic_of(number: int, sizes: Sequence[int], version: int, **more: Any) -> It
 
 
 def decoded(records: Sequence[Record]) -> list[MetadataChange]:
-    return at_once(decode(next(batches(batch_of(records)))))
+    return run_steps_sync(decode_metadata_batch(next(iter_log_batches(batch_of(records)))))
 
 
 @pytest.mark.parametrize("version", [0, 1, 2])

@@ -15,13 +15,13 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.offsets.wire import API_KEY
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui.adapters.cluster.partitions import partition_at, table_of
+from ktui.adapters.cluster.partitions import build_table, partition_at
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.polling.poller import PollState
 from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
-from ktui.adapters.rates.sampling.offsets_line import OffsetsLine
+from ktui.adapters.rates.sampling.offsets_line import OffsetsChannel
 from ktui.adapters.rates.sampling.poller import RatesPoller
-from ktui.adapters.rates.view import RatesView
+from ktui.adapters.rates.view import RatesSnapshot
 from tests.adapters.client.connections.stub import Asked, Stub, running
 from tests.adapters.client.requests.offsets.answers import Row, answer
 from tests.adapters.cluster.clusters import partition
@@ -33,7 +33,7 @@ NOT_LEADER = 6
 
 
 def topic(name: str, leaders: Sequence[int]) -> Topic:
-    return Topic(name, None, False, table_of(partition(i, leader) for i, leader in enumerate(leaders)))
+    return Topic(name, None, False, build_table(partition(i, leader) for i, leader in enumerate(leaders)))
 
 
 @dataclass
@@ -99,7 +99,7 @@ class Watched:
         self.rates = RatesPoller(state, leaders.snapshot, on_stale_leaders=lambda: hurried.append(1))
         self.quiet = IdleTopicsPoller(self.rates)
 
-    async def tick(self, **moved: int) -> RatesView:
+    async def tick(self, **moved: int) -> RatesSnapshot:
         """All partitions of these topics move by so many records; then everything is sampled."""
         for name, records in moved.items():
             for key in [
@@ -125,7 +125,9 @@ async def watched(
         state = PollState(ConnectionConfig(rates_bytes_per_s=budget), pool, pool, leaders.told)
         try:
             made = Watched(leaders, state, [])
-            made.rates.lines._channels.update({b: OffsetsLine(pool, b, timeout_s=answer_s) for b in brokers})
+            made.rates.lines._channels.update(
+                {b: OffsetsChannel(pool, b, timeout_s=answer_s) for b in brokers}
+            )
             yield made
         finally:
             await pool.close()

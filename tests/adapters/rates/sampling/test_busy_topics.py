@@ -3,12 +3,12 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.rates.sampling.busy_topics import IDLE_S, SMALL_PARTITIONS, BusyTopics
-from ktui.adapters.rates.track import Track
+from ktui.adapters.rates.sampling.busy_topics import IDLE_S, SMALL_CLUSTER_PARTITIONS, BusyTopics
+from ktui.adapters.rates.track import TopicRateTracker
 from tests.adapters.rates.samples import topic
 
 
-def names(tracks: Collection[Track]) -> list[str]:
+def names(tracks: Collection[TopicRateTracker]) -> list[str]:
     return sorted(track.name for track in tracks)
 
 
@@ -19,11 +19,11 @@ def follow(hot: BusyTopics, topics: TopicMap, watched: Collection[str] = ()) -> 
     return gone
 
 
-LARGE = [topic(f"large-{n:04}", (1, 2, 3)) for n in range(SMALL_PARTITIONS // 3 + 1)]
+LARGE = [topic(f"large-{n:04}", (1, 2, 3)) for n in range(SMALL_CLUSTER_PARTITIONS // 3 + 1)]
 
 
-def moved(of: Topic, at: float) -> Track:
-    track = Track(of)
+def moved(of: Topic, at: float) -> TopicRateTracker:
+    track = TopicRateTracker(of)
     track.moved_at = at
     return track
 
@@ -72,7 +72,7 @@ def test_another_topic_of_the_same_name_is_told() -> None:
 
 
 def test_topics_that_do_not_fit_take_turns_and_those_on_screen_do_not() -> None:
-    cost = Track(LARGE[0]).cost_bytes
+    cost = TopicRateTracker(LARGE[0]).cost_bytes
     hot = BusyTopics(10 * cost)
     follow(hot, TopicMap.of(LARGE), ["large-0000"])
     for each in LARGE[1:28]:

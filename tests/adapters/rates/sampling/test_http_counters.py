@@ -9,7 +9,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import pytest
 
 from ktui.adapters.common.errors import ConfigError, NoResponseError, ProtocolError
-from ktui.adapters.rates.sampling.http_counters import CountersAt
+from ktui.adapters.rates.sampling.http_counters import MetricsEndpoint
 from tests.adapters.rates.test_metrics_text import STRIMZI
 
 
@@ -56,16 +56,16 @@ def place() -> Iterator[str]:
 
 
 async def test_counters_are_fetched(place: str) -> None:
-    counters = await CountersAt(f"{place}/metrics").fetch()
+    counters = await MetricsEndpoint(f"{place}/metrics").fetch()
     assert counters.topic_bytes_in["orders"] == 1000
     assert counters.handler_idle == 0.97
 
 
 async def test_a_login_in_the_address_is_sent_to_its_server_and_shown_to_nobody(place: str) -> None:
-    counters = await CountersAt(place.replace("//", "//me:hunter2@") + "/locked").fetch()
+    counters = await MetricsEndpoint(place.replace("//", "//me:hunter2@") + "/locked").fetch()
     assert counters.handler_idle == 0.97
     with pytest.raises(NoResponseError) as caught:
-        await CountersAt(place.replace("//", "//me:hunter3@") + "/locked").fetch()
+        await MetricsEndpoint(place.replace("//", "//me:hunter3@") + "/locked").fetch()
     assert str(caught.value) == f"{place}/locked: HTTP 401 Unauthorized"
 
 
@@ -82,16 +82,16 @@ async def test_other_answers_are_errors_with_a_sentence(
     place: str, path: str, error: type[Exception], words: str
 ) -> None:
     with pytest.raises(error, match=words):
-        await CountersAt(place + path).fetch()
+        await MetricsEndpoint(place + path).fetch()
 
 
 async def test_nobody_there() -> None:
     with pytest.raises(NoResponseError, match="refused"):
-        await CountersAt("http://127.0.0.1:1/metrics").fetch()
+        await MetricsEndpoint("http://127.0.0.1:1/metrics").fetch()
 
 
 async def test_a_silent_address_holds_nobody_and_is_not_asked_twice(place: str) -> None:
-    counters = CountersAt(f"{place}/hangs")
+    counters = MetricsEndpoint(f"{place}/hangs")
     before = threading.active_count()
     for _ in range(3):
         with pytest.raises(NoResponseError, match=r"within 0\.05 s"):
@@ -107,4 +107,4 @@ async def test_a_silent_address_holds_nobody_and_is_not_asked_twice(place: str) 
 )
 def test_addresses_that_cannot_be_asked(url: str) -> None:
     with pytest.raises(ConfigError, match="expected http"):
-        CountersAt(url)
+        MetricsEndpoint(url)

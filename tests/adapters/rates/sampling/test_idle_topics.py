@@ -4,7 +4,13 @@ from collections.abc import Mapping, Sequence
 
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.rates.sampling.idle_topics import IdleLook, IdleTopics, Look, Round, cost_of
+from ktui.adapters.rates.sampling.idle_topics import (
+    IdleCheckResult,
+    IdleTopics,
+    OffsetSample,
+    TopicCursor,
+    sample_cost_bytes,
+)
 from tests.adapters.rates.samples import topic
 
 TOPICS = TopicMap.of(topic(f"t{n}", (1, 2)) for n in range(10))
@@ -15,31 +21,31 @@ def looked(
     offsets: Mapping[str, Sequence[int | None]],
     at: float,
     leaders: Sequence[int] = (1, 2),
-) -> IdleLook:
+) -> IdleCheckResult:
     topics = [topic(name, leaders) for name in offsets]
-    look = Look((each, column(each.table, Column.LEADER)) for each in topics)
+    look = OffsetSample((each, column(each.table, Column.LEADER)) for each in topics)
     for name, values in offsets.items():
         known = [(index, value) for index, value in enumerate(values) if value is not None]
         if known:
             look.put(name, *zip(*known, strict=True), at)
-    verdict: list[IdleLook] = []
+    verdict: list[IdleCheckResult] = []
     for _ in quiet.classify(look, verdict):
         pass
     return verdict[0]
 
 
 def test_a_round_goes_through_all_topics_and_begins_again() -> None:
-    walk, seen = Round(), list[str]()
+    walk, seen = TopicCursor(), list[str]()
     while walk.rounds < 1:
-        seen += [each.name for each in walk.next(TOPICS, {}, 3 * cost_of(TOPICS.topic_at(0)))]
+        seen += [each.name for each in walk.next(TOPICS, {}, 3 * sample_cost_bytes(TOPICS.topic_at(0)))]
     assert seen == [f"t{n}" for n in range(10)]
 
 
 def test_hot_topics_are_left_out_and_large_ones_come_alone() -> None:
-    walk = Round()
+    walk = TopicCursor()
     assert [each.name for each in walk.next(TOPICS, {"t0": 1, "t1": 1}, 1)] == ["t2"]
-    assert Round().next(TopicMap(), {}, 1000) == []
-    assert Round().next(TOPICS, dict.fromkeys((each.name for each in TOPICS), 1), 1e9) == []
+    assert TopicCursor().next(TopicMap(), {}, 1000) == []
+    assert TopicCursor().next(TOPICS, dict.fromkeys((each.name for each in TOPICS), 1), 1e9) == []
 
 
 def test_still_moved_and_unsure() -> None:

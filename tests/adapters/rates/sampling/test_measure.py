@@ -13,12 +13,12 @@ import pytest
 
 from ktui.adapters.client.connections.link import Link, VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.connections.response_times import note
+from ktui.adapters.client.connections.response_times import record_timing
 from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.client.requests.offsets.wire import API_KEY
-from ktui.adapters.rates.keys import MeasuredRate, Method
+from ktui.adapters.rates.keys import MeasuredRate, RateMethod
 from ktui.adapters.rates.sampling import measure as module
-from ktui.adapters.rates.sampling.measure import Measured, measure_rates
+from ktui.adapters.rates.sampling.measure import ThroughputMeasurement, measure_rates
 from tests.adapters.client.connections.stub import Stub
 from tests.adapters.client.requests.offsets.answers import Row, answer
 from tests.adapters.rates.sampling.leaders import VERSION, Leaders, topic, watched
@@ -59,9 +59,13 @@ def is_rate_of(count: int, rate: float | None, began: float) -> bool:
     return rate is not None and count / (time.monotonic() - began) <= rate <= count / SECONDS
 
 
-async def measured(monkeypatch: pytest.MonkeyPatch, disks: Disks, **moved: tuple[int, int]) -> Measured:
+async def measured(
+    monkeypatch: pytest.MonkeyPatch, disks: Disks, **moved: tuple[int, int]
+) -> ThroughputMeasurement:
     monkeypatch.setattr(module, "describe_log_dirs", disks.describe)
-    monkeypatch.setattr(module, "EXACT", 1e9)  # the first answer counts: what moves does so after it
+    monkeypatch.setattr(
+        module, "MAX_MARGIN_RATIO", 1e9
+    )  # the first answer counts: what moves does so after it
     topics = (topic("a", (1, 2)), topic("b", (2,)), topic("lost", (3, -1)), topic("none", (-1,)))
     disks.sizes = {"a": {0: 1000, 1: 1000}, "b": {0: 1000}}
     async with watched(*topics) as cluster:
@@ -77,8 +81,8 @@ async def test_messages_and_bytes(monkeypatch: pytest.MonkeyPatch) -> None:
     rate = found.topics["a"]
     assert is_rate_of(300, rate.messages_per_s, began)
     assert is_rate_of(30_000, rate.bytes_per_s, began)
-    assert rate.bytes_method is Method.LOG_GROWTH
-    assert found.topics["b"] == MeasuredRate(0.0, 0.0, Method.LOG_GROWTH)
+    assert rate.bytes_method is RateMethod.LOG_GROWTH
+    assert found.topics["b"] == MeasuredRate(0.0, 0.0, RateMethod.LOG_GROWTH)
 
 
 async def test_what_a_dead_broker_leads_is_not_known_and_said(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -124,11 +128,11 @@ class LateProgram:
         sent_at, self.now = self.now, self.now + 0.001
         told = answer(version, [("orders", [Row(0, round(self.now * 1000))])])
         self.now += next(self._late_s)
-        note(sent_at, self.now)
+        record_timing(sent_at, self.now)
         return told
 
 
-async def measured_late(program: LateProgram) -> Measured:
+async def measured_late(program: LateProgram) -> ThroughputMeasurement:
     snapshot = Leaders([topic("orders", (1,))], stubs={1: Stub()}).snapshot()
     return await measure_rates(cast(BrokerPool, program), snapshot, 10)
 

@@ -9,8 +9,8 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.client.requests.offsets import table as offsets_table
-from ktui.adapters.client.requests.offsets.table import Decoded
-from ktui.adapters.cluster.model import NONE_TOLD, ClusterSnapshot, Fault
+from ktui.adapters.client.requests.offsets.table import DecodedOffsets
+from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.keys import CLUSTER
@@ -18,19 +18,19 @@ from ktui.adapters.rates.sampling import busy_topics as hot
 from ktui.adapters.rates.sampling import idle_poller as quiet
 from ktui.adapters.rates.sampling import offsets_requests
 from ktui.adapters.rates.sampling import poller as module
-from ktui.adapters.rates.sampling.busy_topics import SMALL_PARTITIONS
-from ktui.adapters.rates.sampling.offsets_line import OffsetsAnswer, Request
-from ktui.adapters.rates.totals import SHOWN_MISSES
+from ktui.adapters.rates.sampling.busy_topics import SMALL_CLUSTER_PARTITIONS
+from ktui.adapters.rates.sampling.offsets_line import LeaderOffsetsRequest, RawOffsetsResponse
+from ktui.adapters.rates.totals import MAX_MISSED_SAMPLES
 from tests.adapters.rates.sampling.leaders import topic, watched
 from tests.support.patience import PATIENCE_S
 
-MANY = SMALL_PARTITIONS + 50
+MANY = SMALL_CLUSTER_PARTITIONS + 50
 
 
 @pytest.fixture(autouse=True)
 def patience(monkeypatch: pytest.MonkeyPatch) -> None:
     """No tick leaves an answer for the next, but in the test that is about it."""
-    monkeypatch.setattr(module, "ANSWERS_S", PATIENCE_S)
+    monkeypatch.setattr(module, "RESPONSE_WAIT_S", PATIENCE_S)
 
 
 async def test_one_request_a_leader_and_tick() -> None:
@@ -54,7 +54,7 @@ async def test_one_request_a_leader_and_tick() -> None:
 async def test_dead_and_hung_brokers_leave_gaps_on_their_topics_and_the_others_are_on_time(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(module, "ANSWERS_S", 0.5)
+    monkeypatch.setattr(module, "RESPONSE_WAIT_S", 0.5)
     topics = [topic(f"t{broker}", (broker,)) for broker in (1, 2, 3)]
     async with watched(*topics, topic("all", (1, 2, 3)), topic("idle", (2,)), answer_s=2) as cluster:
         for _ in range(3):
@@ -185,7 +185,7 @@ async def test_of_a_large_cluster_only_what_moves_and_what_is_on_screen_is_asked
 async def test_a_topic_that_was_on_screen_is_looked_at_anew_when_it_rests(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(module, "IDLE_ROUND_S", 0.0)
+    monkeypatch.setattr(module, "CLEANUP_INTERVAL_S", 0.0)
     monkeypatch.setattr(hot, "IDLE_S", 0.0)
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     async with watched(*topics) as cluster:
@@ -209,7 +209,7 @@ async def test_a_topic_that_was_on_screen_is_looked_at_anew_when_it_rests(
 async def test_answers_that_say_nothing_new_are_not_read(monkeypatch: pytest.MonkeyPatch) -> None:
     read = list[int]()
 
-    def decode(version: int, data: bytes) -> Steps[Decoded]:
+    def decode(version: int, data: bytes) -> Steps[DecodedOffsets]:
         read.append(version)
         return offsets_table.decode(version, data)
 
@@ -233,11 +233,11 @@ async def test_the_requests_for_idle_topics_are_made_anew_when_they_or_the_movin
 ) -> None:
     made = list[list[str]]()
 
-    def requests_for(topics: list[Topic]) -> Steps[dict[int, list[Request]]]:
+    def requests_for(topics: list[Topic]) -> Steps[dict[int, list[LeaderOffsetsRequest]]]:
         made.append([each.name for each in topics])
-        return offsets_requests.requests_for(topics)
+        return offsets_requests.build_offset_requests(topics)
 
-    monkeypatch.setattr(quiet, "requests_for", requests_for)
+    monkeypatch.setattr(quiet, "build_offset_requests", requests_for)
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     async with watched(*topics) as cluster:
 
@@ -298,10 +298,12 @@ async def test_the_budget_is_kept() -> None:
 async def test_without_a_topic_to_see_what_brokers_receive_is_not_called_zero() -> None:
     async with watched() as cluster:
         assert (await cluster.tick()).per_s(1) == 0
-        fault = Fault(*NONE_TOLD, "needs Describe on Topic, if the cluster has any topics", 0.0)
+        fault = ReadFailure(
+            *NO_TOPICS_RETURNED, "needs Describe on Topic, if the cluster has any topics", 0.0
+        )
         blind = replace(cluster.leaders.snapshot(), faults=(fault,))
         cluster.rates.snapshot = lambda: blind
-        for _ in range(SHOWN_MISSES):
+        for _ in range(MAX_MISSED_SAMPLES):
             view = await cluster.tick()
         assert view.per_s(1) is None
         assert view.per_s(CLUSTER) is None
@@ -328,13 +330,13 @@ async def test_of_a_large_cluster_the_sums_are_known_when_all_topics_have_been_l
 async def test_a_late_answer_is_no_matter_for_a_topic_made_anew_with_fewer_partitions(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(module, "ANSWERS_S", 0.05)
+    monkeypatch.setattr(module, "RESPONSE_WAIT_S", 0.05)
     async with watched(topic("a", (1,) * 6), brokers=(1,)) as cluster:
         await cluster.tick()
         line, arrives = cluster.rates.lines.for_broker(1), asyncio.Event()
         ask = line.send
 
-        async def ask_slowly(request: Request) -> OffsetsAnswer:
+        async def ask_slowly(request: LeaderOffsetsRequest) -> RawOffsetsResponse:
             told = await ask(request)
             await arrives.wait()
             return told
@@ -361,7 +363,7 @@ async def test_before_the_topics_are_known_nobody_is_asked() -> None:
 async def test_a_leader_of_idle_topics_that_answers_again_is_no_fault(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(hot, "SMALL_PARTITIONS", 0)
+    monkeypatch.setattr(hot, "SMALL_CLUSTER_PARTITIONS", 0)
     async with watched(topic("idle", (2,))) as cluster:
         cluster.state.set_fault("throughput", "broker 2", "silent")
         await cluster.tick()

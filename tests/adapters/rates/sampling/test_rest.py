@@ -13,22 +13,26 @@ from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.sampling import idle_poller as quiet
 from ktui.adapters.rates.sampling import offsets_line
 from ktui.adapters.rates.sampling import poller as module
-from ktui.adapters.rates.sampling.busy_topics import SMALL_PARTITIONS
-from ktui.adapters.rates.sampling.offsets_line import SILENT_AFTER, OffsetsAnswer, Request
-from ktui.adapters.rates.sampling.poller import SETTLED
+from ktui.adapters.rates.sampling.busy_topics import SMALL_CLUSTER_PARTITIONS
+from ktui.adapters.rates.sampling.offsets_line import (
+    BACKOFF_AFTER_FAILURES,
+    LeaderOffsetsRequest,
+    RawOffsetsResponse,
+)
+from ktui.adapters.rates.sampling.poller import SETTLED_TICKS
 from ktui.adapters.rates.store import Tick
-from ktui.adapters.rates.totals import SHOWN_MISSES
-from ktui.adapters.rates.track import Track
+from ktui.adapters.rates.totals import MAX_MISSED_SAMPLES
+from ktui.adapters.rates.track import TopicRateTracker
 from tests.adapters.rates.sampling.leaders import topic, watched
 from tests.support.patience import PATIENCE_S
 
-MANY = SMALL_PARTITIONS + 50
+MANY = SMALL_CLUSTER_PARTITIONS + 50
 
 
 @pytest.fixture(autouse=True)
 def patience(monkeypatch: pytest.MonkeyPatch) -> None:
     """No tick leaves an answer for the next."""
-    monkeypatch.setattr(module, "ANSWERS_S", PATIENCE_S)
+    monkeypatch.setattr(module, "RESPONSE_WAIT_S", PATIENCE_S)
 
 
 async def test_while_nothing_moves_no_topic_is_looked_at_and_the_first_movement_is_told_in_full(
@@ -41,22 +45,22 @@ async def test_while_nothing_moves_no_topic_is_looked_at_and_the_first_movement_
         finish, ask = store.record_tick, line.send
         looks = list[Tick]()
 
-        def finish_noted(tick: Tick, tracks: Mapping[str, Track]) -> Steps[None]:
+        def finish_noted(tick: Tick, tracks: Mapping[str, TopicRateTracker]) -> Steps[None]:
             looks.append(tick)
             return finish(tick, tracks)
 
-        async def ask_noted(request: Request) -> OffsetsAnswer:
+        async def ask_noted(request: LeaderOffsetsRequest) -> RawOffsetsResponse:
             answer = await ask(request)
             told.append(answer.at)
             return answer
 
         monkeypatch.setattr(store, "finish", finish_noted)
         monkeypatch.setattr(line, "ask", ask_noted)
-        for _ in range(3 * SETTLED):
+        for _ in range(3 * SETTLED_TICKS):
             view = await cluster.tick()
-        assert SETTLED <= len(looks) < 2 * SETTLED
+        assert SETTLED_TICKS <= len(looks) < 2 * SETTLED_TICKS
         assert [view.per_s(key) for key in ("a", "b", ("a", 1), 1, CLUSTER)] == [0] * 5
-        assert view.spark("b", SETTLED) == view.spark(("a", 0), SETTLED) == (0,) * SETTLED
+        assert view.spark("b", SETTLED_TICKS) == view.spark(("a", 0), SETTLED_TICKS) == (0,) * SETTLED_TICKS
         seen = len(looks)
         cluster.leaders.offsets["a", 0] += 10
         view = await cluster.tick()
@@ -64,12 +68,12 @@ async def test_while_nothing_moves_no_topic_is_looked_at_and_the_first_movement_
         assert view.spark("a", 2) == (0, pytest.approx(10 / (told[-1] - told[-2]), rel=1e-3))
         assert view.spark("b", 2) == (0, 0)
         assert [change.topic for change in view.began] == []
-        for _ in range(20 * SETTLED):
+        for _ in range(20 * SETTLED_TICKS):
             await cluster.tick()
             if cluster.rates._repeated_ticks:
                 break
         await cluster.leaders.stubs[3].stop()
-        for _ in range(SHOWN_MISSES):
+        for _ in range(MAX_MISSED_SAMPLES):
             view = await cluster.tick()
         assert (view.per_s("a"), view.per_s("b")) == (0, None)
 
@@ -77,7 +81,7 @@ async def test_while_nothing_moves_no_topic_is_looked_at_and_the_first_movement_
 async def test_where_no_leader_answers_nothing_is_prepared_for_them_and_they_are_tried_now_and_then(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(offsets_line, "SILENT_AGAIN_S", 3600.0)
+    monkeypatch.setattr(offsets_line, "BACKOFF_S", 3600.0)
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     async with watched(*topics) as cluster:
         cluster.state.watched = frozenset({"t00000", "t00001", "t00002"})
@@ -90,11 +94,11 @@ async def test_where_no_leader_answers_nothing_is_prepared_for_them_and_they_are
         tried = Counter[int]()
         for line in cluster.rates.lines.known.values():
             monkeypatch.setattr(line, "ask", partial(_noted, tried, line.broker, line.send))
-        for _ in range(SILENT_AFTER + 3):
+        for _ in range(BACKOFF_AFTER_FAILURES + 3):
             view = await cluster.tick()
-        assert set(tried.values()) == {SILENT_AFTER}
+        assert set(tried.values()) == {BACKOFF_AFTER_FAILURES}
         with monkeypatch.context() as unprepared:
-            unprepared.setattr(quiet, "requests_for", None)
+            unprepared.setattr(quiet, "build_offset_requests", None)
             await cluster.quiet.poll()
         view = await cluster.tick()
         assert view.per_s("t00000") is view.per_s("t00500") is None
@@ -109,7 +113,10 @@ async def test_where_no_leader_answers_nothing_is_prepared_for_them_and_they_are
 
 
 def _noted(
-    tried: Counter[int], broker: int, ask: Callable[[Request], Awaitable[OffsetsAnswer]], request: Request
-) -> Awaitable[OffsetsAnswer]:
+    tried: Counter[int],
+    broker: int,
+    ask: Callable[[LeaderOffsetsRequest], Awaitable[RawOffsetsResponse]],
+    request: LeaderOffsetsRequest,
+) -> Awaitable[RawOffsetsResponse]:
     tried[broker] += 1
     return ask(request)

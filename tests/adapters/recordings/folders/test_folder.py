@@ -11,22 +11,22 @@ import pytest
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.recordings import writer
-from ktui.adapters.recordings.folders.files import files_in
-from ktui.adapters.recordings.folders.places import folder_in, recorded_folder
-from ktui.adapters.recordings.folders.tape import FolderTape, tape_of
-from ktui.adapters.recordings.folders.writer import FILE_S, Keeping, RecordingFolder
+from ktui.adapters.recordings.folders.files import list_recordings
+from ktui.adapters.recordings.folders.places import cluster_directory, locate_recordings
+from ktui.adapters.recordings.folders.tape import DirectoryTape, open_directory_tape
+from ktui.adapters.recordings.folders.writer import FILE_DURATION_S, RecordingDirectory, RecordingRetention
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
-from ktui.adapters.timeline.kinds import Kind
+from ktui.adapters.timeline.kinds import EventKind
 from tests.adapters.recordings.shown.recorded_cluster import RecordedCluster, connectors, group, groups, told
 
 MIDNIGHT: Final = 1_700_006_400.0
 DAY_S: Final = 86_400.0
-USUAL: Final = Keeping()
+USUAL: Final = RecordingRetention()
 
 
-def cluster_in(folder: Path, now: float = MIDNIGHT, keeping: Keeping = USUAL) -> RecordedCluster:
-    return RecordedCluster(folder, store=RecordingFolder(folder, keeping), now=now)
+def cluster_in(folder: Path, now: float = MIDNIGHT, keeping: RecordingRetention = USUAL) -> RecordedCluster:
+    return RecordedCluster(folder, store=RecordingDirectory(folder, keeping), now=now)
 
 
 def go_on(cluster: RecordedCluster, times: int, *, each_s: float = 1.0, partitions: int = 2) -> None:
@@ -36,11 +36,11 @@ def go_on(cluster: RecordedCluster, times: int, *, each_s: float = 1.0, partitio
 
 
 def names(folder: Path) -> list[str]:
-    return [each.path.name for each in files_in(folder)]
+    return [each.path.name for each in list_recordings(folder)]
 
 
 def gaps(player: Player) -> list[str | None]:
-    return [story.entry(0).detail for story in player.timeline() if story.entry(0).kind is Kind.GAP]
+    return [story.entry(0).detail for story in player.timeline() if story.entry(0).kind is EventKind.GAP]
 
 
 def test_each_hour_has_a_file_and_playing_goes_through_them(tmp_path: Path) -> None:
@@ -50,13 +50,13 @@ def test_each_hour_has_a_file_and_playing_goes_through_them(tmp_path: Path) -> N
     go_on(cluster, 20)
     cluster.close()
     assert names(tmp_path) == ["20231114T235950Z.ktui", "20231115T000000Z.ktui"]
-    player = Player(FolderTape(tmp_path))
+    player = Player(DirectoryTape(tmp_path))
     for at, lived in (*cluster.lived, *reversed(cluster.lived)):
         player.seek(at)
         assert told(player.shown.groups()) == told(lived.groups)
     player.seek(player.tape.ends_at)
-    assert [story.entry(0).kind for story in player.timeline()] == [Kind.CONNECTOR_FAILED]
-    alone = Player(Recording(files_in(tmp_path)[1].path))
+    assert [story.entry(0).kind for story in player.timeline()] == [EventKind.CONNECTOR_FAILED]
+    alone = Player(Recording(list_recordings(tmp_path)[1].path))
     assert told(alone.shown.groups()) == told(dict(cluster.lived)[MIDNIGHT].groups)
 
 
@@ -69,7 +69,7 @@ def test_after_three_weeks_two_are_kept_and_nothing_else_is_deleted(tmp_path: Pa
     cluster = cluster_in(tmp_path)
     go_on(cluster, 21 * 4 + 1, each_s=DAY_S / 4)
     cluster.close()
-    tape = FolderTape(tmp_path)
+    tape = DirectoryTape(tmp_path)
     assert tape.ends_at - tape.begins_at == 14 * DAY_S
     assert cluster.studio.recorder.progress.dropped_bytes > 0
     assert all(other.read_text() == "mine" for other in others)
@@ -94,13 +94,13 @@ def test_a_clock_that_jumps_weeks_ahead_deletes_nothing_at_once(tmp_path: Path, 
 
 def test_it_stays_within_its_size_and_keeps_the_newest(tmp_path: Path) -> None:
     limit = 100_000
-    cluster, largest = cluster_in(tmp_path, keeping=Keeping(bytes=limit)), 0
+    cluster, largest = cluster_in(tmp_path, keeping=RecordingRetention(bytes=limit)), 0
     for _ in range(250):
         go_on(cluster, 1, partitions=20)
-        largest = max(largest, sum(each.path.stat().st_size for each in files_in(tmp_path)))
+        largest = max(largest, sum(each.path.stat().st_size for each in list_recordings(tmp_path)))
     cluster.close()
     assert 0.8 * limit < largest < 1.02 * limit
-    tape = FolderTape(tmp_path)
+    tape = DirectoryTape(tmp_path)
     assert (tape.begins_at > MIDNIGHT, tape.ends_at, tape.damage) == (True, cluster.lived[-1][0], None)
 
 
@@ -109,13 +109,13 @@ def test_wherever_a_kill_cuts_the_newest_file_all_before_is_played(tmp_path: Pat
     sizes = {}
     for _ in range(7):
         go_on(cluster, 1)
-        sizes[cluster.lived[-1][0]] = files_in(tmp_path)[-1].path.stat().st_size
+        sizes[cluster.lived[-1][0]] = list_recordings(tmp_path)[-1].path.stat().st_size
     cluster.close()
-    newest = files_in(tmp_path)[-1].path
+    newest = list_recordings(tmp_path)[-1].path
     whole = newest.read_bytes()
     for cut in (0, 7, 16, 30, *range(60, len(whole), 97)):
         newest.write_bytes(whole[:cut])
-        player = Player(FolderTape(tmp_path))
+        player = Player(DirectoryTape(tmp_path))
         player.seek(player.tape.ends_at)
         last = max((at for at, size in sizes.items() if at >= MIDNIGHT and size <= cut), default=MIDNIGHT)
         assert (player.at, player.tape.damage) == (last, None)
@@ -127,7 +127,7 @@ def test_a_recorder_that_comes_later_goes_on_and_the_hole_is_told(tmp_path: Path
         cluster = cluster_in(tmp_path, now)
         go_on(cluster, 3)
         cluster.close()
-    player = Player(FolderTape(tmp_path))
+    player = Player(DirectoryTape(tmp_path))
     player.seek(player.tape.ends_at)
     assert gaps(player) == ["nothing was recorded between 2023-11-15T00:00:02Z and 2023-11-15T00:10:00Z"]
 
@@ -137,7 +137,7 @@ def test_a_clock_that_was_set_back_between_two_recorders_keeps_the_order(tmp_pat
         cluster = cluster_in(tmp_path, now)
         go_on(cluster, 3)
         cluster.close()
-    player = Player(FolderTape(tmp_path))
+    player = Player(DirectoryTape(tmp_path))
     player.seek(player.tape.ends_at)
     assert told(player.shown.groups()) == told(cluster.picture.groups)
 
@@ -145,9 +145,9 @@ def test_a_clock_that_was_set_back_between_two_recorders_keeps_the_order(tmp_pat
 @pytest.mark.parametrize("harm", ["deleted", "overwritten"])
 def test_a_file_that_is_lost_meanwhile_is_told_and_the_others_are_played(tmp_path: Path, harm: str) -> None:
     cluster = cluster_in(tmp_path)
-    go_on(cluster, 3, each_s=FILE_S)
+    go_on(cluster, 3, each_s=FILE_DURATION_S)
     cluster.close()
-    tape, middle = FolderTape(tmp_path), files_in(tmp_path)[1].path
+    tape, middle = DirectoryTape(tmp_path), list_recordings(tmp_path)[1].path
     middle.unlink()
     if harm == "overwritten":
         middle.write_text("something else")
@@ -164,9 +164,9 @@ def test_recording_goes_on_when_the_folder_is_deleted(tmp_path: Path) -> None:
     shutil.rmtree(tmp_path / "prod")
     go_on(cluster, 3)
     with pytest.raises(ConfigError, match="is being written by another recorder"):
-        RecordingFolder(tmp_path / "prod", USUAL)
+        RecordingDirectory(tmp_path / "prod", USUAL)
     cluster.close()
-    assert FolderTape(tmp_path / "prod").ends_at == MIDNIGHT + 5
+    assert DirectoryTape(tmp_path / "prod").ends_at == MIDNIGHT + 5
 
 
 def test_a_full_disk_is_told_leaves_no_files_and_recording_goes_on(
@@ -185,7 +185,7 @@ def test_a_full_disk_is_told_leaves_no_files_and_recording_goes_on(
     go_on(cluster, 2)
     assert cluster.studio.recorder.progress.failed is None
     cluster.close()
-    player = Player(FolderTape(tmp_path))
+    player = Player(DirectoryTape(tmp_path))
     player.seek(player.tape.ends_at)
     assert (told(player.shown.groups()), len(gaps(player))) == (told(cluster.picture.groups), 1)
 
@@ -193,43 +193,43 @@ def test_a_full_disk_is_told_leaves_no_files_and_recording_goes_on(
 def test_what_cannot_be_a_folder_of_recordings_is_refused(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
     with pytest.raises(ConfigError, match="file is not a directory"):
-        RecordingFolder(tmp_path / "file", USUAL)
+        RecordingDirectory(tmp_path / "file", USUAL)
     with pytest.raises(ConfigError, match="with no recording"):
-        tape_of(tmp_path)
+        open_directory_tape(tmp_path)
 
 
 def test_of_several_clusters_one_has_to_be_named(tmp_path: Path) -> None:
     for number, name in enumerate(("prod", "staging")):
-        cluster = cluster_in(folder_in(tmp_path, name))
+        cluster = cluster_in(cluster_directory(tmp_path, name))
         go_on(cluster, 2)
         cluster.close()
-        assert number or tape_of(tmp_path).ends_at == MIDNIGHT + 1
+        assert number or open_directory_tape(tmp_path).ends_at == MIDNIGHT + 1
     with pytest.raises(ConfigError, match=r"several clusters \(prod, staging\)"):
-        tape_of(tmp_path)
+        open_directory_tape(tmp_path)
 
 
 @pytest.mark.parametrize("name", ["..", "../up", "a/b", ".", "zk:2181/kafka"])
 def test_a_name_leads_to_a_folder_within(tmp_path: Path, name: str) -> None:
-    assert folder_in(tmp_path, name).resolve().parent == tmp_path.resolve()
+    assert cluster_directory(tmp_path, name).resolve().parent == tmp_path.resolve()
 
 
 def test_long_names_get_folders_that_can_be_made_and_that_differ(tmp_path: Path) -> None:
     servers = ",".join(f"zookeeper-{number}.kafka.example.org:2181" for number in range(9))
     for name in (f"{servers}/prod", f"{servers}/staging", "x" * 255):
-        folder_in(tmp_path, name).mkdir()
+        cluster_directory(tmp_path, name).mkdir()
     assert len(list(tmp_path.iterdir())) == 3
     assert (tmp_path / ("x" * 255)).is_dir()
 
 
 def test_a_console_finds_it_by_the_note_or_by_the_setting(tmp_path: Path) -> None:
     name = f"found-{tmp_path.name}"
-    folder = folder_in(tmp_path, name)
+    folder = cluster_directory(tmp_path, name)
     cluster = cluster_in(folder)
     go_on(cluster, 2)
-    assert (recorded_folder(name), recorded_folder(name, tmp_path)) == (None, folder)
+    assert (locate_recordings(name), locate_recordings(name, tmp_path)) == (None, folder)
     cluster.studio.file.announce(name)
     cluster.close()
-    assert (recorded_folder(name), recorded_folder("another", tmp_path)) == (folder, None)
+    assert (locate_recordings(name), locate_recordings("another", tmp_path)) == (folder, None)
 
 
 def test_what_only_has_the_name_of_a_recording_is_neither_deleted_nor_counted(tmp_path: Path) -> None:
@@ -238,8 +238,8 @@ def test_what_only_has_the_name_of_a_recording_is_neither_deleted_nor_counted(tm
     folder.mkdir()
     link.symlink_to(text)
     cut.write_bytes(b"\x89KT")
-    cluster = cluster_in(tmp_path, keeping=Keeping(3 * FILE_S, 100_000))
-    go_on(cluster, 4, each_s=FILE_S)
+    cluster = cluster_in(tmp_path, keeping=RecordingRetention(3 * FILE_DURATION_S, 100_000))
+    go_on(cluster, 4, each_s=FILE_DURATION_S)
     assert cluster.studio.recorder.progress.failed is None
     cluster.close()
     assert [each.exists() for each in (text, folder, link, cut)] == [True, True, True, False]

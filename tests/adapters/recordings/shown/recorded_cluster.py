@@ -9,21 +9,21 @@ from typing import Any
 
 from ktui.adapters.cluster.events import ControllerChanged, SourceName, Stamp
 from ktui.adapters.cluster.model import Controller
-from ktui.adapters.connectors.model import FAILED, RUNNING, SINK, Connector, ConnectorsView, Task
+from ktui.adapters.connectors.model import FAILED, RUNNING, SINK, Connector, ConnectorsSnapshot, ConnectorTask
 from ktui.adapters.groups.model import (
     GroupDescription,
     GroupDetail,
-    GroupListed,
-    GroupPart,
+    GroupListing,
+    GroupPartition,
+    GroupThroughput,
     GroupType,
     LagStatus,
     Member,
-    Pace,
-    Standing,
+    Stall,
 )
-from ktui.adapters.groups.view import GroupsView
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.live.problems import ProblemDetector
 from ktui.adapters.recordings.documents import SourceHealth
 from tests.adapters.recordings.studio import Studio
 
@@ -35,33 +35,33 @@ def group(name: str, at: float, *, partitions: int = 2, is_stuck: bool = False) 
     parts = []
     for index in range(partitions):
         committed, lag = rng.randrange(10**9), 4_321 if is_stuck else rng.randrange(500)
-        pace = Pace(0.0 if is_stuck else rng.uniform(0, 900), rng.uniform(0, 900))
+        pace = GroupThroughput(0.0 if is_stuck else rng.uniform(0, 900), rng.uniform(0, 900))
         parts.append(
-            GroupPart(
+            GroupPartition(
                 "topic-1", index, committed, committed + lag, member, pace.written - pace.read,
                 LagStatus.STALLED if is_stuck else LagStatus.OK, lag, 0, 0, 400.0 if is_stuck else rng.random(), pace,
-                standing=Standing(400.0, 5.0) if is_stuck else None,
+                standing=Stall(400.0, 5.0) if is_stuck else None,
             )
         )  # fmt: skip
     seen = GroupDescription(name, "Stable", (member,), "range")
     return GroupDetail(name, seen, tuple(parts), None, at, ((int(at // 20), 7),), False, at - 900, at)
 
 
-def groups(*details: GroupDetail) -> GroupsView:
+def groups(*details: GroupDetail) -> GroupsSnapshot:
     names = sorted(detail.name for detail in details)
-    listed = tuple(GroupListed(name, 1, GroupType.CLASSIC, "consumer", "Stable") for name in names)
+    listed = tuple(GroupListing(name, 1, GroupType.CLASSIC, "consumer", "Stable") for name in names)
     by_name = {each.name: each for each in listed}
-    return GroupsView(1, True, listed, by_name, {detail.name: detail for detail in details})
+    return GroupsSnapshot(1, True, listed, by_name, {detail.name: detail for detail in details})
 
 
-def connectors(*, has_failed: bool) -> ConnectorsView:
+def connectors(*, has_failed: bool) -> ConnectorsSnapshot:
     trace = "org.apache.kafka.connect.errors.DataException: no JSON" if has_failed else None
-    task = Task(0, FAILED if has_failed else RUNNING, "worker:8083", trace)
+    task = ConnectorTask(0, FAILED if has_failed else RUNNING, "worker:8083", trace)
     sink = Connector("warehouse", SINK, RUNNING, "worker:8083", (task,), "JdbcSink", ("topic-1",))
-    return ConnectorsView((replace(sink, group="connect-warehouse", connect="http://worker:8083"),))
+    return ConnectorsSnapshot((replace(sink, group="connect-warehouse", connect="http://worker:8083"),))
 
 
-def told(view: GroupsView) -> dict[str, Any]:
+def told(view: GroupsSnapshot) -> dict[str, Any]:
     """Views and details are equal only to themselves."""
     details = [[getattr(one, field.name) for field in fields(one)] for _, one in sorted(view.details.items())]
     heads = (view.is_listed, view.faults, view.stale_coordinators)
@@ -75,9 +75,9 @@ class RecordedCluster:
         self.studio = studio = Studio(path, **more)
         elected = ControllerChanged(Stamp(SourceName.POLL, studio.now), Controller(101, 1, "quorum"))
         studio.reducer.apply([*studio.batches[0], elected])
-        self.judge = ProblemWatch()
-        self.picture = ClusterPicture()
-        self.lived: list[tuple[float, ClusterPicture]] = []
+        self.judge = ProblemDetector()
+        self.picture = ClusterState()
+        self.lived: list[tuple[float, ClusterState]] = []
 
     @property
     def now(self) -> float:

@@ -10,24 +10,24 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters import recordings
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.connectors.model import NOT_ASKED, ConnectorsView
+from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
 from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.groups.rounds import PARTITIONS_PER_S
 from ktui.adapters.groups.view import EMPTY_GROUPS
-from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.problems.book import ProblemsView
-from ktui.adapters.problems.limits import OwnLimits
-from ktui.adapters.problems.model import About, Kind, Problem, Severity
+from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.recordings.payload import Blobs
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.shown import views
-from ktui.adapters.recordings.shown.group_codec import read_group, write_group
-from ktui.adapters.recordings.shown.pacing import SAVED_S, GroupPacer
-from ktui.adapters.recordings.shown.views import UNREADABLE, ShownState, ShownWriter
-from ktui.adapters.timeline.kinds import Kind as Happening
+from ktui.adapters.recordings.shown.group_codec import decode_group, encode_group
+from ktui.adapters.recordings.shown.pacing import BURST_S, GroupPacer
+from ktui.adapters.recordings.shown.views import UNREADABLE, DerivedState, DerivedStateWriter
+from ktui.adapters.timeline.kinds import EventKind as Happening
 from tests.adapters.cluster.histories import BEGAN
 from tests.adapters.recordings.shown.recorded_cluster import (
     RecordedCluster,
@@ -54,7 +54,7 @@ def test_any_moment_is_as_it_was_shown(tmp_path: Path) -> None:
             there[name] = group(name, cluster.now, partitions=rng.randrange(30), is_stuck=rng.random() < 0.3)
         view = groups(*there.values())
         if second % 50 > 40:
-            silent = (Fault("list", "broker 1", "no answer", BEGAN),)
+            silent = (ReadFailure("list", "broker 1", "no answer", BEGAN),)
             view = replace(view, faults=silent, stale_coordinators=frozenset({1}))
         cluster.second(groups=view, connectors=connectors(has_failed=second % 30 > 20))
     cluster.close()
@@ -69,11 +69,11 @@ def test_any_moment_is_as_it_was_shown(tmp_path: Path) -> None:
         assert problems is not None
         assert (problems.problems, problems.not_known) == (lived.problems.problems, lived.problems.not_known)
     kinds = {problem.kind for _, lived in cluster.lived for problem in lived.problems.problems}
-    assert {Kind.GROUP_STUCK, Kind.TASK_FAILED} <= kinds
+    assert {ProblemKind.GROUP_STUCK, ProblemKind.TASK_FAILED} <= kinds
 
 
 def test_a_chapter_needs_nothing_before_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("ktui.adapters.recordings.player.WARM_S", 0.0)
+    monkeypatch.setattr("ktui.adapters.recordings.player.HISTORY_S", 0.0)
     cluster = incident(tmp_path / "r")
     tape = Recording(tmp_path / "r")
     player, at = Player(tape), tape.index.chapters[1].at
@@ -90,13 +90,13 @@ def test_a_chapter_needs_nothing_before_it(tmp_path: Path, monkeypatch: pytest.M
 )
 def test_what_is_not_known_of_a_group_stays_so(changed: dict[str, object]) -> None:
     detail = replace(group("g", BEGAN), **changed)  # type: ignore[arg-type]
-    again = read_group(json.loads(json.dumps(write_group(detail))))
+    again = decode_group(json.loads(json.dumps(encode_group(detail))))
     assert told(groups(again)) == told(groups(detail))
 
 
 def test_what_the_profile_ignores_is_not_wrong_in_the_replay(tmp_path: Path) -> None:
     cluster = RecordedCluster(tmp_path / "r")
-    cluster.judge.limits = OwnLimits(ignore=("group-stuck:nightly",))
+    cluster.judge.limits = ProblemLimits(ignore=("group-stuck:nightly",))
     cluster.second(groups=groups(*(group(name, BEGAN, is_stuck=True) for name in ("nightly", "reports"))))
     cluster.close()
     assert wrong(Player(Recording(tmp_path / "r"))) == ["group-stuck:reports"]
@@ -119,9 +119,9 @@ def test_problems_of_groups_and_connectors_are_jumped_to_and_on_the_timeline(tmp
 def test_no_setting_of_a_connector_is_written() -> None:
     [sink] = connectors(has_failed=True).connectors or ()
     config: dict[str, str | Secret] = {"connection.password": Secret("planted-1"), "harmless": "planted-2"}
-    writer, blobs = ShownWriter(), Blobs()
+    writer, blobs = DerivedStateWriter(), Blobs()
     news = writer.encode_delta(
-        ClusterPicture(connectors=ConnectorsView((replace(sink, config=config),))), blobs, 0.0
+        ClusterState(connectors=ConnectorsSnapshot((replace(sink, config=config),))), blobs, 0.0
     )
     written = json.dumps([news, writer.encode_full(blobs)]).encode() + b"".join(blobs)
     assert b"warehouse" in written
@@ -132,14 +132,14 @@ def test_only_what_is_new_is_written_and_only_what_is_looked_at_is_decoded(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     decoded: list[object] = []
-    monkeypatch.setattr(views, "read_group", lambda plain: (decoded.append(plain), read_group(plain))[1])
-    writer, state = ShownWriter(), ShownState()
+    monkeypatch.setattr(views, "decode_group", lambda plain: (decoded.append(plain), decode_group(plain))[1])
+    writer, state = DerivedStateWriter(), DerivedState()
     quiet = [group(f"quiet-{number}", BEGAN) for number in range(20)]
     for second in range(50):
         blobs = Blobs()
         state.apply_delta(
             writer.encode_delta(
-                ClusterPicture(groups=groups(*quiet, group("z", BEGAN + second))), blobs, second
+                ClusterState(groups=groups(*quiet, group("z", BEGAN + second))), blobs, second
             ),
             blobs,
         )
@@ -149,9 +149,9 @@ def test_only_what_is_new_is_written_and_only_what_is_looked_at_is_decoded(
 
 
 def test_a_problem_of_a_later_ktui_is_not_taken_for_well() -> None:
-    problems = ProblemsView((Problem(Kind.DISK_FULL, About(broker=1), Severity.RED),))
-    blobs, state = Blobs(), ShownState()
-    written = ShownWriter().encode_delta(ClusterPicture(problems=problems), blobs, 0.0)
+    problems = ProblemsSnapshot((Problem(ProblemKind.DISK_FULL, ProblemSubject(broker=1), Severity.RED),))
+    blobs, state = Blobs(), DerivedState()
+    written = DerivedStateWriter().encode_delta(ClusterState(problems=problems), blobs, 0.0)
     state.apply_delta(written, [blob.replace(b"disk-full", b"on-fire") for blob in blobs])
     played = state.problems()
     assert played is not None
@@ -162,7 +162,7 @@ def test_a_recording_from_before_has_none_of_them() -> None:
     player = Player(Recording(Path(recordings.__file__).with_name("demo.ktui")))
     player.seek(player.tape.ends_at)
     assert player.snapshot.brokers
-    assert (player.shown.groups(), player.shown.connectors()) == (EMPTY_GROUPS, NOT_ASKED)
+    assert (player.shown.groups(), player.shown.connectors()) == (EMPTY_GROUPS, CONNECT_NOT_CONFIGURED)
     assert player.shown.problems() is None
 
 
@@ -176,7 +176,7 @@ def test_groups_that_are_read_all_the_time_are_written_in_turn_and_one_that_gets
         written = {detail.name: detail for detail in pacer.throttle(read, second)}
         count += sum(detail is not before.get(name) for name, detail in written.items()) if second else 0
         before = written
-    assert 100 * count <= (SAVED_S + 40) * PARTITIONS_PER_S
+    assert 100 * count <= (BURST_S + 40) * PARTITIONS_PER_S
     assert min(detail.read_at or 0 for detail in before.values()) >= 39 - 3_000 / PARTITIONS_PER_S
     assert (before["g7"], pacer.is_behind) == (read["g7"], True)
     assert set(pacer.throttle(read, 60)) == set(read.values())

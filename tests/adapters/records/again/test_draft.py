@@ -11,9 +11,9 @@ import fastavro
 import pytest
 
 from ktui.adapters.common.masking import MaskRule, Masks
-from ktui.adapters.records.again.draft import Draft, Edited
-from ktui.adapters.records.again.opening import draft_of
-from ktui.adapters.records.again.parts import LARGEST, Form
+from ktui.adapters.records.again.draft import EditResult, ResendDraft
+from ktui.adapters.records.again.opening import create_resend_draft
+from ktui.adapters.records.again.parts import MAX_EDITABLE_BYTES, EditFormat
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.registry_client import RegistryClient
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
@@ -34,13 +34,15 @@ def stub() -> Iterator[StubRegistry]:
         yield registry
 
 
-async def opened(stub: StubRegistry | None = None, **fields: Any) -> Draft:
+async def opened(stub: StubRegistry | None = None, **fields: Any) -> ResendDraft:
     if stub is None:
-        return await draft_of(record(**fields), Decoder(), None)
-    return await draft_of(record(**fields), Decoder(SchemaRegistry(stub.url)), RegistryClient(stub.url, 30))
+        return await create_resend_draft(record(**fields), Decoder(), None)
+    return await create_resend_draft(
+        record(**fields), Decoder(SchemaRegistry(stub.url)), RegistryClient(stub.url, 30)
+    )
 
 
-def changed(draft: Draft, name: str, old: str, new: str) -> Edited:
+def changed(draft: ResendDraft, name: str, old: str, new: str) -> EditResult:
     assert old in draft.texts[name]
     return draft.apply_edits({name: draft.texts[name].replace(old, new)})
 
@@ -180,11 +182,11 @@ async def test_what_cannot_be_written_again_goes_as_it_is(stub: StubRegistry) ->
         "hide (ENCRYPT)": await opened(stub, value=framed(9, avro(ORDER, CONTENT))),
         "schema 99": await opened(stub, value=framed(99, avro(ORDER, CONTENT))),
         "no Schema Registry": await opened(value=framed(7, avro(ORDER, CONTENT))),
-        "64 KiB": await opened(value=b"x" * (LARGEST + 1)),
-        "masked": await draft_of(record(), Decoder(masks=masks), None),
+        "64 KiB": await opened(value=b"x" * (MAX_EDITABLE_BYTES + 1)),
+        "masked": await create_resend_draft(record(), Decoder(masks=masks), None),
     }
     for why, draft in drafts.items():
-        assert (draft.value.form, draft.value.text) == (Form.FIXED, "")
+        assert (draft.value.form, draft.value.text) == (EditFormat.FIXED, "")
         assert why in draft.value.note
         new = draft.apply_edits({"value": "other"}).record
         assert new is not None

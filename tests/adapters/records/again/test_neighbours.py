@@ -13,7 +13,7 @@ import pytest
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.records.again import neighbours
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
-from ktui.adapters.records.reading.record_buffer import Handover
+from ktui.adapters.records.reading.record_buffer import RecordQueue
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
@@ -30,8 +30,8 @@ async def test_another_record_at_its_place_is_not_taken_for_it(
     original = record(value=b"beginning, end")
     found: Future[tuple[Record, ...]] = Future()
     found.set_result((original._replace(**other),))
-    monkeypatch.setattr(neighbours, "look_around", lambda *_: found)
-    asking = neighbours.whole(CLUSTER, original._replace(value=b"beginning", cut=5))
+    monkeypatch.setattr(neighbours, "fetch_nearby_records", lambda *_: found)
+    asking = neighbours.fetch_full_record(CLUSTER, original._replace(value=b"beginning", cut=5))
     if not other:
         assert await asking == original
         return
@@ -44,13 +44,13 @@ async def test_damaged_batches_and_open_transactions_may_hide_newer_records(
     monkeypatch: pytest.MonkeyPatch, damaged: int, written: int, is_all: bool
 ) -> None:
     @asynccontextmanager
-    async def handed_over(cluster: object, spec: TailSpec) -> AsyncIterator[tuple[object, Handover]]:
-        records = Handover()
+    async def handed_over(cluster: object, spec: TailSpec) -> AsyncIterator[tuple[object, RecordQueue]]:
+        records = RecordQueue()
         run = TailContext(spec, records)
         run.cursors[0], run.damaged = PartitionCursor(0, end=10, high_watermark=written), damaged
         run.finish(StopReason.END, "")
         records.close()
         yield SimpleNamespace(state=run), records
 
-    monkeypatch.setattr(neighbours, "handed_over", handed_over)
-    assert (await neighbours.newer_of(CLUSTER, record())).is_all is is_all
+    monkeypatch.setattr(neighbours, "stream_tail", handed_over)
+    assert (await neighbours.find_newer_records(CLUSTER, record())).is_all is is_all

@@ -10,9 +10,9 @@ from typing import Any
 import fastavro
 import pytest
 
-from ktui.adapters.common.decoded_text import Reading, RecordPart, TextForm
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.masking import MaskRule, Masks
-from ktui.adapters.records.decoding.avro import reader_of
+from ktui.adapters.records.decoding.avro import create_reader
 from ktui.adapters.records.decoding.registry_client import Schema
 
 FAR = 253_402_300_800_000
@@ -39,7 +39,7 @@ def shown(schema: Any, value: object) -> object:
     plain = {**record, "fields": [before, {"name": "x", "type": ["null", bare(schema)]}]}
     buffer = io.BytesIO()
     fastavro.schemaless_writer(buffer, fastavro.parse_schema(plain), {"id": 7, "x": value})
-    found = json.loads(reader_of(Schema("AVRO", json.dumps(record)))(buffer.getvalue()))
+    found = json.loads(create_reader(Schema("AVRO", json.dumps(record)))(buffer.getvalue()))
     assert found["id"] == 7
     return found["x"]
 
@@ -82,7 +82,7 @@ def test_moments_ids_and_durations(schema: object, value: object, text: object) 
 @pytest.mark.parametrize("payload", [b"\x06abc", b"abc"])
 def test_bytes_alone_as_clients_write_them(payload: bytes) -> None:
     """Confluent's for Java without their length, others with it."""
-    assert reader_of(Schema("AVRO", '"bytes"'))(payload) == '"abc"'
+    assert create_reader(Schema("AVRO", '"bytes"'))(payload) == '"abc"'
 
 
 @pytest.mark.parametrize(
@@ -129,13 +129,13 @@ def test_a_decimal_of_a_megabyte_is_bytes() -> None:
 def test_what_json_or_python_does_not_have_leaves_the_rest_readable() -> None:
     values = [float("nan"), float("inf"), float("-inf"), 0.5]
     assert shown({"type": "array", "items": "double"}, values) == ["NaN", "Infinity", "-Infinity", 0.5]
-    read = reader_of(Schema("AVRO", '"string"'))
+    read = create_reader(Schema("AVRO", '"string"'))
     assert read(b"\x06a\xffb") == r'"a\\xffb"'
 
 
 def test_a_default_that_does_not_fit_its_field_does_not_matter() -> None:
     fields = [{"name": "a", "type": ["null", "string"], "default": "none"}]
-    read = reader_of(Schema("AVRO", json.dumps({"type": "record", "name": "R", "fields": fields})))
+    read = create_reader(Schema("AVRO", json.dumps({"type": "record", "name": "R", "fields": fields})))
     assert read(b"\x00") == '{"a":null}'
 
 
@@ -146,11 +146,11 @@ def test_masks_hide_fields_whether_they_fit_their_type_or_not() -> None:
         {"name": "term", "type": fixed(12, "duration")},
         {"name": "id", "type": "int"},
     ]
-    read = reader_of(Schema("AVRO", json.dumps({"type": "record", "name": "R", "fields": fields})))
+    read = create_reader(Schema("AVRO", json.dumps({"type": "record", "name": "R", "fields": fields})))
     text = read(b"\xfe\xff\xff\xff\x0f" + b"\x0447" + b"\1\0\0\0\2\0\0\0\3\0\0\0" + b"\x0e")
     assert json.loads(text)["born"] == (1 << 31) - 1
     masks = Masks([MaskRule("t", name) for name in (".born", ".paid", ".term")])
-    masked = masks.apply(Reading(text, TextForm.AVRO, schema="schema 1"), "t", RecordPart.VALUE)
+    masked = masks.apply(DecodedText(text, TextForm.AVRO, schema="schema 1"), "t", RecordPart.VALUE)
     assert json.loads(masked.text) == {"born": "***", "paid": "***", "term": "***", "id": 7}
 
 
@@ -162,7 +162,7 @@ def test_a_float_has_the_digits_that_were_written() -> None:
         {"name": "c", "type": {"type": "array", "items": {"type": "float"}}},
         {"name": "float", "type": {"type": "enum", "name": "E", "symbols": ["float"]}},
     ]
-    read = reader_of(Schema("AVRO", json.dumps({"type": "record", "name": "R", "fields": fields})))
+    read = create_reader(Schema("AVRO", json.dumps({"type": "record", "name": "R", "fields": fields})))
     numbers = [struct.pack("<f", number) for number in (20.49, 0.1, 1 / 3, 3.4028235e38, 16777217, -2.5)]
     payload = numbers[0] + b"\x02" + numbers[1] + b"\x08" + b"".join(numbers[2:]) + b"\0\0"
     assert (
@@ -181,4 +181,4 @@ def test_an_array_without_end_is_not_begun(items: object) -> None:
         {"name": "a", "type": {"type": "array", "items": items}},
     ]
     with pytest.raises(ValueError, match="arrays of zero-length items"):
-        reader_of(Schema("AVRO", json.dumps({"type": "record", "name": "O", "fields": fields})))
+        create_reader(Schema("AVRO", json.dumps({"type": "record", "name": "O", "fields": fields})))

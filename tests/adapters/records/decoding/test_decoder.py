@@ -14,7 +14,7 @@ import fastavro
 import pytest
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory, timestamp_pb2
 
-from ktui.adapters.common.decoded_text import Reading, RecordPart, TextForm
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.masking import MaskRule, Masks
 from ktui.adapters.records.decoding import decoder as decoder_module
@@ -52,7 +52,7 @@ class Reader:
         registry = SchemaRegistry(stub.url, timeout_s=timeout_s)
         self.decoder = Decoder(registry, masks or Masks(), self._changed.set)
 
-    async def read(self, data: bytes) -> Reading:
+    async def read(self, data: bytes) -> DecodedText:
         self._changed.clear()
         first = self.decoder.read(data, "orders", RecordPart.VALUE)
         if "loading schema" not in first.note:
@@ -87,14 +87,14 @@ async def test_avro_that_refers_to_another_schema(stub: StubRegistry) -> None:
     stub.add(1, outer, references=[{"name": "shop.Item", "subject": "a/b items", "version": 3}])
     stub.answers["/subjects/a/b items/versions/3"] = {"schema": json.dumps(inner), "id": 9}
     reading = await Reader(stub).read(framed(1, avro(whole, {"first": {"sku": "x"}})))
-    assert reading == Reading(
+    assert reading == DecodedText(
         '{"first":{"sku":"x"}}', TextForm.AVRO, schema="schema 1", type_name="shop.Cart"
     )
 
 
 async def test_json_schema(stub: StubRegistry) -> None:
     stub.add(3, {"type": "object"}, "JSON")
-    assert await Reader(stub).read(framed(3, b'{"a": 1}')) == Reading(
+    assert await Reader(stub).read(framed(3, b'{"a": 1}')) == DecodedText(
         '{"a": 1}', TextForm.JSON_SCHEMA, schema="schema 3"
     )
     broken = await Reader(stub).read(framed(3, b'{"a": '))
@@ -236,7 +236,7 @@ async def test_a_schema_that_cannot_be_used(stub: StubRegistry, schema: object, 
 )
 async def test_an_answer_that_is_no_schema(stub: StubRegistry, answer: object, note: str) -> None:
     stub.answers["/schemas/ids/8"] = answer
-    assert await Reader(stub).read(framed(8, b"{}")) == Reading("\0\0\0\0\x08{}", TextForm.TEXT, note)
+    assert await Reader(stub).read(framed(8, b"{}")) == DecodedText("\0\0\0\0\x08{}", TextForm.TEXT, note)
 
 
 async def test_endless_references_end(stub: StubRegistry) -> None:
@@ -306,7 +306,9 @@ async def test_fields_are_masked_in_what_was_decoded(stub: StubRegistry) -> None
 
 
 def test_without_a_registry_a_zero_byte_means_nothing() -> None:
-    assert Decoder().read(b"\0\0\0\0\x01x", "t", RecordPart.VALUE) == Reading("\0\0\0\0\x01x", TextForm.TEXT)
+    assert Decoder().read(b"\0\0\0\0\x01x", "t", RecordPart.VALUE) == DecodedText(
+        "\0\0\0\0\x01x", TextForm.TEXT
+    )
     assert Decoder().read(None, "t", RecordPart.VALUE).form is TextForm.NULL
 
 

@@ -7,30 +7,30 @@ from uuid import UUID
 
 import pytest
 
-from ktui.adapters.common.decoded_text import Reading, TextForm
-from ktui.adapters.records.decoding.json_text import LARGEST, is_json, laid_out
-from ktui.adapters.records.decoding.plain import hex_lines, possible_forms, read_as, read_plain, start_of
+from ktui.adapters.common.decoded_text import DecodedText, TextForm
+from ktui.adapters.records.decoding.json_text import MAX_JSON_LENGTH, indent_json, is_json
+from ktui.adapters.records.decoding.plain import decode_prefix, hex_lines, possible_forms, read_as, read_plain
 
 
 @pytest.mark.parametrize(
     ("data", "reading"),
     [
-        (None, Reading("", TextForm.NULL)),
-        (b"", Reading("", TextForm.TEXT)),
-        (b"c42", Reading("c42", TextForm.TEXT)),
-        ("größe".encode(), Reading("größe", TextForm.TEXT)),
-        (b'{"a":1}', Reading('{"a":1}', TextForm.JSON)),
-        (b' [1, 2]\n', Reading(" [1, 2]\n", TextForm.JSON)),
-        (b"{broken", Reading("{broken", TextForm.TEXT)),
-        (b"17", Reading("17", TextForm.TEXT)),
-        (struct.pack(">i", 7), Reading("7", TextForm.INT32)),
-        (struct.pack(">q", -91422), Reading("-91422", TextForm.INT64)),
-        (b"\xff\xfe", Reading("\\xff\\xfe", TextForm.TEXT)),
-        (b"caf\xe9 au lait", Reading("caf\\xe9 au lait", TextForm.TEXT)),
-        (b"\x1b]0;x\x07", Reading("\x1b]0;x\x07", TextForm.TEXT)),
+        (None, DecodedText("", TextForm.NULL)),
+        (b"", DecodedText("", TextForm.TEXT)),
+        (b"c42", DecodedText("c42", TextForm.TEXT)),
+        ("größe".encode(), DecodedText("größe", TextForm.TEXT)),
+        (b'{"a":1}', DecodedText('{"a":1}', TextForm.JSON)),
+        (b' [1, 2]\n', DecodedText(" [1, 2]\n", TextForm.JSON)),
+        (b"{broken", DecodedText("{broken", TextForm.TEXT)),
+        (b"17", DecodedText("17", TextForm.TEXT)),
+        (struct.pack(">i", 7), DecodedText("7", TextForm.INT32)),
+        (struct.pack(">q", -91422), DecodedText("-91422", TextForm.INT64)),
+        (b"\xff\xfe", DecodedText("\\xff\\xfe", TextForm.TEXT)),
+        (b"caf\xe9 au lait", DecodedText("caf\\xe9 au lait", TextForm.TEXT)),
+        (b"\x1b]0;x\x07", DecodedText("\x1b]0;x\x07", TextForm.TEXT)),
     ],
 )  # fmt: skip
-def test_the_likeliest_form(data: bytes | None, reading: Reading) -> None:
+def test_the_likeliest_form(data: bytes | None, reading: DecodedText) -> None:
     assert read_plain(data) == reading
 
 
@@ -55,10 +55,10 @@ def test_the_start_is_never_half_a_character() -> None:
     for text in ("aé€😀" * 20, "😀" * 50):
         data = text.encode()
         for most in range(1, 60):
-            assert start_of(data, most) == text[:most]
-    assert start_of(b"\xff" * 100, 8) == "\\xff\\xff"
-    assert start_of(b"ab", 8) == "ab"
-    assert start_of(b"ab\xc3", 8) == "ab\\xc3"
+            assert decode_prefix(data, most) == text[:most]
+    assert decode_prefix(b"\xff" * 100, 8) == "\\xff\\xff"
+    assert decode_prefix(b"ab", 8) == "ab"
+    assert decode_prefix(b"ab\xc3", 8) == "ab\\xc3"
 
 
 def test_hex_lines_are_those_of_hexdump() -> None:
@@ -76,8 +76,8 @@ def test_laid_out_as_python_does_it_but_without_changing_a_character() -> None:
             for separators in ((",", ":"), (" , ", " :\n")):
                 text = json.dumps(content, separators=separators, ensure_ascii=chance.random() < 0.5)
                 expected = json.dumps(json.loads(text), indent=2, ensure_ascii="\\u" in text)
-                assert "\n".join(laid_out(text)) == expected
-    assert laid_out('{"a":1.00,"a":1e400,"b":10000000000000000000000}') == [
+                assert "\n".join(indent_json(text)) == expected
+    assert indent_json('{"a":1.00,"a":1e400,"b":10000000000000000000000}') == [
         "{", '  "a": 1.00,', '  "a": 1e400,', '  "b": 10000000000000000000000', "}",
     ]  # fmt: skip
 
@@ -98,6 +98,6 @@ def test_only_what_is_worth_it_is_json() -> None:
     assert is_json(' {"a": NaN} ')
     for text in ("", "1", '"a"', "{", "[1,]", "x{}", "[" * 100_000):
         assert not is_json(text)
-    assert not is_json('["' + "x" * LARGEST + '"]')
+    assert not is_json('["' + "x" * MAX_JSON_LENGTH + '"]')
     deep = "[" * 900 + "]" * 900
-    assert len(laid_out(deep)) == 1799
+    assert len(indent_json(deep)) == 1799

@@ -10,10 +10,10 @@ from typing import Any
 import pytest
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory, text_format
 
-from ktui.adapters.records.decoding.proto_text import descriptor_of
-from ktui.adapters.records.decoding.protobuf import reader_of
+from ktui.adapters.records.decoding.proto_text import parse_proto
+from ktui.adapters.records.decoding.protobuf import create_reader
 from ktui.adapters.records.decoding.registry_client import Schema
-from ktui.adapters.records.encoding.protobuf import encoder_of
+from ktui.adapters.records.encoding.protobuf import create_encoder
 
 EVERYTHING = """
 syntax = "proto2";
@@ -53,7 +53,7 @@ FIELDS = {
 def pool_of(text: str) -> Any:
     pool = descriptor_pool.DescriptorPool()
     pool.AddSerializedFile(descriptor_pb2.DESCRIPTOR.serialized_pb)
-    made = descriptor_of(text)
+    made = parse_proto(text)
     made.name = "made.proto"
     pool.AddSerializedFile(made.SerializeToString())
     return pool
@@ -125,7 +125,7 @@ def test_what_was_left_out_is_told_apart_in_proto3_and_editions() -> None:
 )
 def test_what_is_no_schema(text: str, said: str, capfd: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(ValueError, match=said):
-        descriptor_of(text)
+        parse_proto(text)
     assert capfd.readouterr() == ("", "")
 
 
@@ -136,7 +136,7 @@ def test_damaged_text_is_refused_or_read_and_nothing_else(capfd: pytest.CaptureF
         put = chance.choice(["", "}", "\x00", '"', "9", "é"])
         damaged = EVERYTHING[:at] + put + EVERYTHING[at + chance.randint(1, 40) :]
         try:
-            descriptor_of(damaged)
+            parse_proto(damaged)
         except ValueError:
             continue
     assert capfd.readouterr() == ("", "")
@@ -151,7 +151,7 @@ def test_a_map_that_is_written_as_a_list_of_entries() -> None:
         message TagsEntry { option map_entry = true; string key = 1; string value = 2; }
       }
     """
-    read = reader_of(schema(text))
+    read = create_reader(schema(text))
     assert read(b"\0\x0a\x06\x0a\x01a\x12\x01b") == '{"tags":{"a":"b"}}'
 
 
@@ -161,10 +161,10 @@ def test_entries_of_maps_do_not_count_in_the_path_of_a_message() -> None:
       message Order { map<string, string> tags = 1; message Line { string sku = 1; } }
     """
     payload = b"\x04\0\0\x0a\x01a"
-    assert reader_of(schema(text))(payload) == '{"sku":"a"}'
-    made = encoder_of(replace(schema(text), message="Order.Line"))
+    assert create_reader(schema(text))(payload) == '{"sku":"a"}'
+    made = create_encoder(replace(schema(text), message="Order.Line"))
     assert made.path + made.encode({"sku": "a"}) == payload
 
 
 def schema(text: str) -> Schema:
-    return Schema("PROTOBUF", base64.b64encode(descriptor_of(text).SerializeToString()).decode())
+    return Schema("PROTOBUF", base64.b64encode(parse_proto(text).SerializeToString()).decode())

@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 from google.protobuf import descriptor_pool, json_format, message_factory
 
-from ktui.adapters.common.decoded_text import Reading, RecordPart, TextForm
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.masking import MaskRule, Masks
-from ktui.adapters.records.decoding.proto_text import descriptor_of
-from ktui.adapters.records.decoding.protobuf import reader_of
+from ktui.adapters.records.decoding.proto_text import parse_proto
+from ktui.adapters.records.decoding.protobuf import create_reader
 from ktui.adapters.records.decoding.registry_client import Schema
 
 TEXT = """
@@ -43,7 +43,7 @@ FAR = {"seconds": "253402300800", "nanos": 0}
 @pytest.fixture(scope="module")
 def order() -> Any:
     """The class of the message."""
-    made = descriptor_of(TEXT)
+    made = parse_proto(TEXT)
     made.name = "order.proto"
     pool = descriptor_pool.Default()
     pool.AddSerializedFile(made.SerializeToString())
@@ -52,8 +52,8 @@ def order() -> Any:
 
 @pytest.fixture(scope="module")
 def read() -> Any:
-    text = base64.b64encode(descriptor_of(TEXT).SerializeToString()).decode()
-    return reader_of(Schema("PROTOBUF", text))
+    text = base64.b64encode(parse_proto(TEXT).SerializeToString()).decode()
+    return create_reader(Schema("PROTOBUF", text))
 
 
 def shown(read: Any, message: Any) -> Any:
@@ -113,7 +113,9 @@ def test_masks_hide_the_field_also_beside_such_values_and_in_what_is_not_decoded
     one.inner.packed.type_url, one.inner.packed.value = "x/shop.Gone", order(card="4713").SerializeToString()
     rules = [MaskRule("t", field) for field in (".card", ".orders[].card", ".inner.packed.card", ".until")]
     text = read(b"\0" + one.SerializeToString())
-    masked = Masks(rules).apply(Reading(text, TextForm.PROTOBUF, schema="schema 1"), "t", RecordPart.VALUE)
+    masked = Masks(rules).apply(
+        DecodedText(text, TextForm.PROTOBUF, schema="schema 1"), "t", RecordPart.VALUE
+    )
     found = json.loads(masked.text)
     assert (found["card"], found["orders"][0]["card"], found["until"]) == ("***", "***", "***")
     assert found["inner"]["packed"] == {"@type": "x/shop.Gone", "value": "***"}

@@ -12,11 +12,11 @@ from typing import Any
 import google.type
 from google.protobuf import descriptor_pool, timestamp_pb2
 
-from ktui.adapters.records.decoding.proto_text import descriptor_of
-from ktui.adapters.records.decoding.protobuf import reader_of
-from ktui.adapters.records.decoding.protobuf_known import KNOWN
+from ktui.adapters.records.decoding.proto_text import parse_proto
+from ktui.adapters.records.decoding.protobuf import create_reader
+from ktui.adapters.records.decoding.protobuf_known import BUILTIN_DESCRIPTORS
 from ktui.adapters.records.decoding.registry_client import Schema
-from ktui.adapters.records.encoding.protobuf import encoder_of
+from ktui.adapters.records.encoding.protobuf import create_encoder
 
 
 def published() -> Iterator[Any]:
@@ -41,7 +41,7 @@ def described(kind: Any) -> object:
 
 def test_they_are_as_their_makers_publish_them() -> None:
     pool = descriptor_pool.DescriptorPool()
-    for serialized in KNOWN.values():
+    for serialized in BUILTIN_DESCRIPTORS.values():
         pool.AddSerializedFile(serialized)
     files = list(published())
     assert len(files) > 15
@@ -76,18 +76,18 @@ message Value {
 
 
 def test_records_of_kafka_connect_are_read_and_written() -> None:
-    schema = Schema("PROTOBUF", base64.b64encode(descriptor_of(CONNECT).SerializeToString()).decode())
+    schema = Schema("PROTOBUF", base64.b64encode(parse_proto(CONNECT).SerializeToString()).decode())
     payload = bytes.fromhex("0805 1206 0a0204d2 1802 1a07 08ea0f 100c 1817 2203 0a0161")
-    text = reader_of(schema)(b"\0" + payload)
+    text = create_reader(schema)(b"\0" + payload)
     assert json.loads(text) == {
         "id": 5, "price": {"value": "BNI=", "precision": 0, "scale": 2}, "day": {"year": 2026, "month": 12, "day": 23},
         "name": "a",
     }  # fmt: skip
-    assert encoder_of(schema).encode(json.loads(text)) == payload
+    assert create_encoder(schema).encode(json.loads(text)) == payload
 
 
 def test_a_plain_value_beside_a_time_that_no_clock_shows() -> None:
-    schema = Schema("PROTOBUF", base64.b64encode(descriptor_of(CONNECT).SerializeToString()).decode())
+    schema = Schema("PROTOBUF", base64.b64encode(parse_proto(CONNECT).SerializeToString()).decode())
     at = timestamp_pb2.Timestamp(seconds=1 << 50).SerializeToString()
-    found = json.loads(reader_of(schema)(b"\0\x22\x03\x0a\x01a\x2a" + bytes((len(at),)) + at))
+    found = json.loads(create_reader(schema)(b"\0\x22\x03\x0a\x01a\x2a" + bytes((len(at),)) + at))
     assert (found["name"], found["at"]) == ("a", {"seconds": str(1 << 50), "nanos": 0})

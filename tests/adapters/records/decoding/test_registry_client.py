@@ -8,11 +8,15 @@ from uuid import UUID
 
 import pytest
 
-from ktui.adapters.common.decoded_text import Reading, RecordPart
-from ktui.adapters.records.again.opening import draft_of
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart
+from ktui.adapters.records.again.opening import create_resend_draft
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.decoding.registry_client import Absent, RegistryClient, Unanswered
-from ktui.adapters.records.decoding.schemas import NoSchema, SchemaRegistry
+from ktui.adapters.records.decoding.registry_client import (
+    RegistryClient,
+    RegistryNotFoundError,
+    RegistryResponseLostError,
+)
+from ktui.adapters.records.decoding.schemas import SchemaRegistry, UnavailableSchema
 from tests.adapters.records.decoding.stub_registry import GENERATIONS, Generation, StubRegistry
 from tests.adapters.records.decoding.test_decoder import framed
 from tests.support.records import record
@@ -26,7 +30,7 @@ WRITTEN = {
 }
 
 
-async def read(stub: StubRegistry, data: bytes) -> Reading:
+async def read(stub: StubRegistry, data: bytes) -> DecodedText:
     """As `ktui tail` reads a value."""
     decoder = Decoder(SchemaRegistry(stub.url))
     await decoder.prepare([record(value=data)])
@@ -51,7 +55,7 @@ async def test_a_wrong_path_is_not_a_missing_schema(generation: Generation) -> N
         registry = SchemaRegistry(stub.url.replace("elsewhere", "registry"))
         await registry.ready([1, GUID])
         told = [registry.get(wanted, lambda: None) for wanted in (1, GUID)]
-        assert [found.reason for found in told if isinstance(found, NoSchema)] == [
+        assert [found.reason for found in told if isinstance(found, UnavailableSchema)] == [
             "no Schema Registry at this path (HTTP 404); check the URL",
             "the registry does not support schema GUIDs, or the path in its URL is wrong (HTTP 404)",
         ]
@@ -116,7 +120,7 @@ async def test_a_registry_that_does_not_answer_is_asked_for_one_schema_at_a_time
     await registry.ready([2, 3, GUID])
     assert asked == [1]
     found = registry.get(2, lambda: None)
-    assert isinstance(found, NoSchema)
+    assert isinstance(found, UnavailableSchema)
     assert found.reason.startswith("no response from the registry")
     now = 16.0
     await registry.ready([2])
@@ -153,7 +157,7 @@ def test_of_several_addresses_the_first_that_answers() -> None:
         client = RegistryClient(listed, 5)
         assert (client.schema(1).text, client.url) == ('"string"', f"{gone.url},{stub.url}")
         assert stub.logins == [None]
-        with pytest.raises(Absent):
+        with pytest.raises(RegistryNotFoundError):
             client.schema(2)
 
 
@@ -163,7 +167,7 @@ def test_what_was_sent_to_one_server_is_not_sent_to_the_next() -> None:
         first.unanswered.add("POST /subjects/a/versions")
         second.add(1, '"string"')
         client = RegistryClient(f"{first.url},{second.url}", 5)
-        with pytest.raises(Unanswered):
+        with pytest.raises(RegistryResponseLostError):
             client.request("it", "/subjects/a/versions", sent={})
         assert client.schema(1).text == '"string"'
         assert (first.asked, second.asked) == (["/subjects/a/versions"], ["/schemas/ids/1"])
@@ -182,6 +186,8 @@ async def test_protobuf_of_apicurios_serializers_names_its_message(name: bytes) 
     with StubRegistry() as stub:
         stub.add(1, text, "PROTOBUF")
         written = record(value=before + b"\x0a\x02c2")
-        draft = await draft_of(written, Decoder(SchemaRegistry(stub.url)), RegistryClient(stub.url, 5))
+        draft = await create_resend_draft(
+            written, Decoder(SchemaRegistry(stub.url)), RegistryClient(stub.url, 5)
+        )
         assert json.loads(draft.texts["value"]) == {"shop": "c2"}
         assert draft.value.serialize('{"shop": "c3"}') == before + b"\x0a\x02c3"

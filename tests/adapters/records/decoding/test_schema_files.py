@@ -8,16 +8,16 @@ from pathlib import Path
 import pytest
 from google.protobuf import descriptor_pb2
 
-from ktui.adapters.common.decoded_text import Reading, RecordPart, TextForm
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.decoding.proto_text import descriptor_of
+from ktui.adapters.records.decoding.proto_text import parse_proto
 from ktui.adapters.records.decoding.schema_files import read_schema
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
-from ktui.adapters.records.encoding.topic_encoders import file_encoders
+from ktui.adapters.records.encoding.topic_encoders import load_file_encoders
 from ktui.adapters.records.record import Record, TimestampType
-from ktui.adapters.records.writing.lines import TextLines
+from ktui.adapters.records.writing.lines import TextLineParser
 
 ITEM = {"type": "record", "name": "Item", "namespace": "shop", "fields": [{"name": "sku", "type": "string"}]}
 ORDER = {
@@ -40,9 +40,9 @@ message Other { string a = 1; }
 LINE = b'{"first":{"sku":"a"}}'
 
 
-async def read_again(file: SchemaFile, line: bytes = LINE, before: bytes = b"") -> Reading:
+async def read_again(file: SchemaFile, line: bytes = LINE, before: bytes = b"") -> DecodedText:
     """What is written by the file, as a tail reads it. `before`: what stands in front of it."""
-    record = TextLines(encoders=file_encoders([file], "orders")).parse_line(line, 1)
+    record = TextLineParser(encoders=load_file_encoders([file], "orders")).parse_line(line, 1)
     assert record is not None
     assert record.value is not None
     decoder = Decoder(SchemaRegistry(None, files=[file]))
@@ -57,7 +57,7 @@ async def test_avro_with_a_type_of_another_file(tmp_path: Path, beside: str) -> 
     (tmp_path / beside).write_text(json.dumps(ITEM), "utf-16")
     (tmp_path / "broken.avsc").write_text("{")
     file = SchemaFile("ord*", str(tmp_path / "order.avsc"))
-    expected = Reading(LINE.decode(), TextForm.AVRO, schema="schema order.avsc", type_name="shop.Order")
+    expected = DecodedText(LINE.decode(), TextForm.AVRO, schema="schema order.avsc", type_name="shop.Order")
     assert await read_again(file) == expected
     assert await read_again(file, before=b"\0\0\0\0\x07") == expected
 
@@ -68,14 +68,16 @@ async def test_proto_with_imports_from_the_folder_above(tmp_path: Path) -> None:
     (tmp_path / "shop/order.proto").write_text(ORDER_PROTO.replace("\n", "\r\n"), "utf-16", newline="")
     (tmp_path / "shared/item.proto").write_text(ITEM_PROTO)
     path = str(tmp_path / "shop/order.proto")
-    expected = Reading(LINE.decode(), TextForm.PROTOBUF, schema="schema order.proto", type_name="shop.Order")
+    expected = DecodedText(
+        LINE.decode(), TextForm.PROTOBUF, schema="schema order.proto", type_name="shop.Order"
+    )
     assert await read_again(SchemaFile("orders", path)) == expected
     assert await read_again(SchemaFile("orders", path), before=b"\0\0\0\0\x07\0") == expected
     assert (await read_again(SchemaFile("orders", path, "shop.Other"), b'{"a":"b"}')).text == '{"a":"b"}'
 
 
 async def test_a_descriptor_set(tmp_path: Path) -> None:
-    item, order = descriptor_of(ITEM_PROTO), descriptor_of(ORDER_PROTO)
+    item, order = parse_proto(ITEM_PROTO), parse_proto(ORDER_PROTO)
     item.name, order.name = "shared/item.proto", "shop/order.proto"
     file = tmp_path / "shop.desc"
     file.write_bytes(descriptor_pb2.FileDescriptorSet(file=[item, order]).SerializeToString())
@@ -148,6 +150,6 @@ async def test_a_tail_goes_on_where_a_file_is_gone(tmp_path: Path) -> None:
     decoder = Decoder(SchemaRegistry(None, files=[SchemaFile("orders", str(path))]))
     await decoder.prepare([Record("orders", 0, 0, 0, TimestampType.CREATE, None, b"x")])
     reading = decoder.read(b"x", "orders", RecordPart.VALUE)
-    assert reading == Reading("x", TextForm.TEXT, f"{path} cannot be read: no such file or directory")
-    assert decoder.read(b"x", "others", RecordPart.VALUE) == Reading("x", TextForm.TEXT)
+    assert reading == DecodedText("x", TextForm.TEXT, f"{path} cannot be read: no such file or directory")
+    assert decoder.read(b"x", "others", RecordPart.VALUE) == DecodedText("x", TextForm.TEXT)
     assert decoder.is_plain("others")

@@ -7,16 +7,16 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui.adapters.common.decoded_text import Reading, RecordPart, TextForm
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.masking import MaskRule, Masks
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.decoding.json_values import JsonValues, KeyTexts
-from ktui.adapters.records.decoding.registry_client import IdFor
+from ktui.adapters.records.decoding.json_values import KeyTextDecoder, ValueJsonDecoder
+from ktui.adapters.records.decoding.registry_client import SubjectSchemaId
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
-from ktui.adapters.records.decoding.written_by import WrittenSchema, written_by
+from ktui.adapters.records.decoding.written_by import WriterSchema, detect_writer_schema
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.record import Record, TimestampType
-from ktui.adapters.typed.json_fields import ABSENT, NotYet
+from ktui.adapters.typed.json_fields import ABSENT, EvaluationPendingError
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
 from tests.adapters.records.decoding.test_decoder import avro, framed
 from tests.adapters.records.decoding.test_registry_client import GUID, WRITTEN
@@ -35,7 +35,7 @@ async def read(
     data: bytes,
     headers: tuple[tuple[str, bytes | None], ...] = (),
     masks: Masks | None = None,
-) -> Reading:
+) -> DecodedText:
     """As `ktui tail` reads a value."""
     decoder = Decoder(SchemaRegistry(stub.url), masks or Masks())
     await decoder.prepare([Record("t", 0, 0, 0, TimestampType.CREATE, None, data, headers)])
@@ -44,23 +44,27 @@ async def read(
 
 def test_where_the_id_of_the_schema_is() -> None:
     value = framed(7, b"x")
-    assert written_by(value, RecordPart.VALUE) == WrittenSchema(7, 5)
+    assert detect_writer_schema(value, RecordPart.VALUE) == WriterSchema(7, 5)
     for no_message in (b"x", bytes(7) + b"\x07", b"\0\x80\0\0\0x"):
-        assert written_by(no_message, RecordPart.VALUE) is None
-    assert written_by(value, RecordPart.VALUE, [("__value_schema_id", IN_HEADER)]) == WrittenSchema(
+        assert detect_writer_schema(no_message, RecordPart.VALUE) is None
+    assert detect_writer_schema(value, RecordPart.VALUE, [("__value_schema_id", IN_HEADER)]) == WriterSchema(
         GUID, 0, b"\0"
     )
-    assert written_by(value, RecordPart.VALUE, [("__key_schema_id", IN_HEADER)]) == WrittenSchema(7, 5)
-    assert written_by(value, RecordPart.KEY, [("__key_schema_id", IN_HEADER + b"\x02\x04")]) == WrittenSchema(
-        GUID, 0, b"\x02\x04"
+    assert detect_writer_schema(value, RecordPart.VALUE, [("__key_schema_id", IN_HEADER)]) == WriterSchema(
+        7, 5
     )
-    assert written_by(b"x", RecordPart.VALUE, [("__value_schema_id", framed(3, b""))]) == WrittenSchema(
-        3, 0, b"\0"
-    )
+    assert detect_writer_schema(
+        value, RecordPart.KEY, [("__key_schema_id", IN_HEADER + b"\x02\x04")]
+    ) == WriterSchema(GUID, 0, b"\x02\x04")
+    assert detect_writer_schema(
+        b"x", RecordPart.VALUE, [("__value_schema_id", framed(3, b""))]
+    ) == WriterSchema(3, 0, b"\0")
     twice = [("__value_schema_id", framed(3, b"")), ("__value_schema_id", IN_HEADER)]
-    assert written_by(b"x", RecordPart.VALUE, twice) == WrittenSchema(GUID, 0, b"\0")
+    assert detect_writer_schema(b"x", RecordPart.VALUE, twice) == WriterSchema(GUID, 0, b"\0")
     for no_id in (None, b"", b"\x01short", b"\x02" + GUID.bytes):
-        assert written_by(value, RecordPart.VALUE, [("__value_schema_id", no_id)]) == WrittenSchema(7, 5)
+        assert detect_writer_schema(value, RecordPart.VALUE, [("__value_schema_id", no_id)]) == WriterSchema(
+            7, 5
+        )
 
 
 @pytest.mark.parametrize("kind", sorted(WRITTEN))
@@ -80,7 +84,7 @@ async def test_content_that_begins_as_an_id_does_is_none_where_the_headers_have_
                                                         {"name": "b", "type": "string"}]}  # fmt: skip
     stub.add(str(GUID), schema)
     data = avro(schema, {"a": None, "b": "four and more"})
-    assert written_by(data, RecordPart.VALUE) is not None
+    assert detect_writer_schema(data, RecordPart.VALUE) is not None
     assert (
         await read(stub, data, (("__value_schema_id", IN_HEADER),))
     ).text == '{"a":null,"b":"four and more"}'
@@ -103,15 +107,15 @@ async def test_keys_and_fields_for_conditions(stub: StubRegistry) -> None:
     stub.add(1, '"string"')
     stub.add(str(GUID), {"type": "record", "name": "K", "fields": [{"name": "id", "type": "int"}]})
     registry, told = SchemaRegistry(stub.url), list[str]()
-    keys, values = KeyTexts(registry, told.append), JsonValues(registry, told.append)
+    keys, values = KeyTextDecoder(registry, told.append), ValueJsonDecoder(registry, told.append)
     plain, by_header = (
         framed(1, b"\x06c42"),
         [("__key_schema_id", IN_HEADER), ("__value_schema_id", IN_HEADER)],
     )
-    with pytest.raises(NotYet) as missing:
+    with pytest.raises(EvaluationPendingError) as missing:
         keys(plain)
     await missing.value.over()
-    await registry.ready([GUID, IdFor(2, "-key"), IdFor(2, "-value")])
+    await registry.ready([GUID, SubjectSchemaId(2, "-key"), SubjectSchemaId(2, "-value")])
     assert [keys(plain), keys(b"\x0e", by_header), keys(b"c42"), keys(None)] == [
         "c42",
         '{"id":7}',
@@ -132,7 +136,7 @@ async def test_a_condition_on_fields_sees_the_headers(stub: StubRegistry) -> Non
     stub.add(str(GUID), {"type": "record", "name": "O", "fields": [{"name": "id", "type": "int"}]})
     registry = SchemaRegistry(stub.url)
     await registry.ready([GUID])
-    wanted = parse_filter(".id == 7", 0).with_decoders(JsonValues(registry, lambda line: None))
+    wanted = parse_filter(".id == 7", 0).with_decoders(ValueJsonDecoder(registry, lambda line: None))
     headers = (("__value_schema_id", IN_HEADER),)
     values = (b"\x0e", b"\x10")
     found = [
@@ -143,5 +147,5 @@ async def test_a_condition_on_fields_sees_the_headers(stub: StubRegistry) -> Non
 
 def test_without_a_registry_a_header_means_nothing() -> None:
     headers = (("__value_schema_id", IN_HEADER),)
-    assert Decoder().read(b"x", "t", RecordPart.VALUE, headers=headers) == Reading("x", TextForm.TEXT)
+    assert Decoder().read(b"x", "t", RecordPart.VALUE, headers=headers) == DecodedText("x", TextForm.TEXT)
     assert not Decoder().has_schema(b"x", RecordPart.VALUE, headers)

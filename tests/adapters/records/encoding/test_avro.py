@@ -11,10 +11,10 @@ import fastavro
 import pytest
 
 from ktui.adapters.common.exact_json import parse_json
-from ktui.adapters.records.decoding.avro import reader_of
-from ktui.adapters.records.decoding.registry_client import Reference, Schema
-from ktui.adapters.records.encoding.avro import encoder_of
-from ktui.adapters.records.encoding.misfit import Misfit
+from ktui.adapters.records.decoding.avro import create_reader
+from ktui.adapters.records.decoding.registry_client import ReferencedSchema, Schema
+from ktui.adapters.records.encoding.avro import create_encoder
+from ktui.adapters.records.encoding.misfit import SchemaMismatchError
 
 
 def record(**fields: object) -> dict[str, Any]:
@@ -28,10 +28,10 @@ def logical(kind: str, called: str, **more: object) -> dict[str, object]:
     return {"type": kind, "logicalType": called, **more}
 
 
-def written(schema: object, text: str, *references: Reference) -> str:
+def written(schema: object, text: str, *references: ReferencedSchema) -> str:
     """The JSON as it is read again."""
     made = Schema("AVRO", json.dumps(schema), references)
-    return reader_of(made)(encoder_of(made).encode(parse_json(text)))
+    return create_reader(made)(create_encoder(made).encode(parse_json(text)))
 
 
 COLOUR = {"type": "enum", "name": "Colour", "symbols": ["RED", "GREEN"]}
@@ -89,12 +89,14 @@ def test_what_people_write_otherwise(kind: object, text: str, again: str) -> Non
         "AVRO",
         json.dumps({"type": "record", "name": "shop.Item", "fields": [{"name": "sku", "type": "string"}]}),
     )
-    assert written(record(a=kind), f'{{"a": {text}}}', Reference("shop.Item", item)) == f'{{"a":{again}}}'
+    assert (
+        written(record(a=kind), f'{{"a": {text}}}', ReferencedSchema("shop.Item", item)) == f'{{"a":{again}}}'
+    )
 
 
 def test_the_natural_branch_of_a_union_is_written() -> None:
     made = Schema("AVRO", json.dumps(["null", "bytes", logical("int", "date"), "string", "double", "long"]))
-    encode = encoder_of(made).encode
+    encode = create_encoder(made).encode
     branches = [
         encode(parse_json(text))[0] // 2 for text in ("null", '"2026-01-02"', "1.5", "7", '{"base64": ""}')
     ]
@@ -111,7 +113,7 @@ def test_defaults_stand_for_what_is_missing() -> None:
         {"name": "item", "type": record(a="int") | {"name": "Item"}, "default": {"a": 3}},
     ]
     made = Schema("AVRO", json.dumps(schema))
-    data = encoder_of(made).encode({"id": 1})
+    data = create_encoder(made).encode({"id": 1})
     assert fastavro.schemaless_reader(io.BytesIO(data), fastavro.parse_schema(schema), None) == {
         "id": 1, "currency": "EUR", "note": None, "raw": b"\xff", "price": Decimal("0.01"), "item": {"a": 3},
     }  # fmt: skip
@@ -154,14 +156,14 @@ MILLIS = logical("long", "timestamp-millis")
     ],
 )  # fmt: skip
 def test_what_does_not_fit_is_told_with_its_place(fields: dict[str, Any], text: str, complaint: str) -> None:
-    with pytest.raises(Misfit) as told:
-        encoder_of(Schema("AVRO", json.dumps(record(**fields)))).encode(parse_json(text))
+    with pytest.raises(SchemaMismatchError) as told:
+        create_encoder(Schema("AVRO", json.dumps(record(**fields)))).encode(parse_json(text))
     assert str(told.value).startswith(complaint)
 
 
 def test_bytes_as_the_whole_are_written_as_they_are() -> None:
     """Confluent's client for Java reads a length as a part of them."""
-    encode = encoder_of(Schema("AVRO", '"bytes"')).encode
+    encode = create_encoder(Schema("AVRO", '"bytes"')).encode
     assert [encode("ab"), encode({"base64": "/w=="})] == [b"ab", b"\xff"]
 
 
@@ -176,6 +178,6 @@ def test_bytes_as_the_whole_are_written_as_they_are() -> None:
 )
 def test_a_big_decimal_has_its_scale_behind_its_digits(number: str, data: bytes) -> None:
     schema = Schema("AVRO", json.dumps(record(sum=logical("bytes", "big-decimal"))))
-    encoded = encoder_of(schema).encode({"sum": number})
+    encoded = create_encoder(schema).encode({"sum": number})
     assert encoded == bytes([2 * len(data)]) + data
-    assert json.loads(reader_of(schema)(encoded)) == {"sum": number}
+    assert json.loads(create_reader(schema)(encoded)) == {"sum": number}

@@ -16,9 +16,9 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.registry_client import RegistryClient
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
-from ktui.adapters.records.encoding.topic_encoders import newest_encoders
+from ktui.adapters.records.encoding.topic_encoders import fetch_latest_encoders
 from ktui.adapters.records.record import Record, TimestampType
-from ktui.adapters.records.writing.lines import TextLines
+from ktui.adapters.records.writing.lines import TextLineParser
 from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
 
@@ -49,8 +49,10 @@ def context(headers: Any) -> SerializationContext:
 
 
 def test_what_ktui_writes(stub: StubRegistry, client: SchemaRegistryClient) -> None:
-    encoders = newest_encoders(RegistryClient(stub.url, 5), "orders", in_headers=True)
-    record = TextLines(headers=(("a", b"1"),), encoders=encoders).parse_line(b'{"name": "long enough"}', 1)
+    encoders = fetch_latest_encoders(RegistryClient(stub.url, 5), "orders", in_headers=True)
+    record = TextLineParser(headers=(("a", b"1"),), encoders=encoders).parse_line(
+        b'{"name": "long enough"}', 1
+    )
     assert record == NewRecord(b"\x16long enough", None, (("a", b"1"), NAMED))
     read = AvroDeserializer(client, conf=BY_TOPIC)
     assert read(record.value, context([*record.headers])) == {"name": "long enough"}
@@ -73,4 +75,4 @@ async def test_what_the_others_write(stub: StubRegistry, client: SchemaRegistryC
 def test_a_registry_without_guids(stub: StubRegistry) -> None:
     del stub.answers["/subjects/orders-value/versions/latest"]["guid"]
     with pytest.raises(ConfigError, match="require schema GUIDs, which this registry does not provide"):
-        newest_encoders(RegistryClient(stub.url, 5), "orders", in_headers=True)
+        fetch_latest_encoders(RegistryClient(stub.url, 5), "orders", in_headers=True)

@@ -5,9 +5,9 @@ import json
 import pytest
 
 from ktui.adapters.common.exact_json import parse_json
-from ktui.adapters.records.decoding.registry_client import Reference, Schema
-from ktui.adapters.records.encoding.json_schema import encoder_of
-from ktui.adapters.records.encoding.misfit import Misfit
+from ktui.adapters.records.decoding.registry_client import ReferencedSchema, Schema
+from ktui.adapters.records.encoding.json_schema import create_encoder
+from ktui.adapters.records.encoding.misfit import SchemaMismatchError
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 
 ITEM = Schema(
@@ -20,17 +20,17 @@ ORDER = {
 
 
 def schema(content: object = ORDER) -> Schema:
-    return Schema("JSON", json.dumps(content), (Reference("item.json", ITEM),))
+    return Schema("JSON", json.dumps(content), (ReferencedSchema("item.json", ITEM),))
 
 
 def test_what_fits_is_written_as_json() -> None:
     assert (
-        encoder_of(schema()).encode({"id": 7, "items": [{"price": 0.5}]})
+        create_encoder(schema()).encode({"id": 7, "items": [{"price": 0.5}]})
         == b'{"id":7,"items":[{"price":0.5}]}'
     )
-    assert encoder_of(schema(True)).encode("ü") == '"ü"'.encode()
+    assert create_encoder(schema(True)).encode("ü") == '"ü"'.encode()
     text = '{"sum":12345678901234567.89,"all":[3.10,1e400,true,null,{}]}'
-    assert encoder_of(schema(True)).encode(parse_json(text)) == text.encode()
+    assert create_encoder(schema(True)).encode(parse_json(text)) == text.encode()
 
 
 @pytest.mark.parametrize(
@@ -43,18 +43,20 @@ def test_what_fits_is_written_as_json() -> None:
     ],
 )
 def test_what_does_not_fit_is_told_with_its_place(content: object, complaint: str) -> None:
-    with pytest.raises(Misfit) as told:
-        encoder_of(schema()).encode(content)
+    with pytest.raises(SchemaMismatchError) as told:
+        create_encoder(schema()).encode(content)
     assert str(told.value) == complaint
 
 
 def test_nothing_is_fetched_from_elsewhere() -> None:
     with StubRegistry() as stub:
         address = f"{stub.url}/item.json"
-        fits = encoder_of(schema({"$id": f"{stub.url}/order.json", "allOf": [{"$ref": "item.json"}]})).encode
+        fits = create_encoder(
+            schema({"$id": f"{stub.url}/order.json", "allOf": [{"$ref": "item.json"}]})
+        ).encode
         assert fits({"price": 1}) == b'{"price":1}'
-        lost = encoder_of(Schema("JSON", json.dumps({"$ref": address}))).encode
-        with pytest.raises(Misfit) as told:
+        lost = create_encoder(Schema("JSON", json.dumps({"$ref": address}))).encode
+        with pytest.raises(SchemaMismatchError) as told:
             lost({})
         assert str(told.value) == f"cannot resolve the schema reference {address}"
         assert stub.asked == []
@@ -68,7 +70,7 @@ def test_patterns_as_java_and_javascript_take_them(draft: str) -> None:
         "$schema": draft, "additionalProperties": False, "patternProperties": {r"^\p{Lu}": {"type": "integer"}},
         "properties": {"name": {"pattern": r"^(?<word>\p{L}+)$"}, "next": {"$ref": "#"}, "odd": {"pattern": "("}},
     }  # fmt: skip
-    encode = encoder_of(schema(content)).encode
+    encode = create_encoder(schema(content)).encode
     assert encode({"Ä": 1, "next": {"name": "Zoë"}}) == '{"Ä":1,"next":{"name":"Zoë"}}'.encode()
     for wrong, complaint in (
         ({"next": {"name": "R2"}}, "next.name: 'R2' does not match"),
@@ -76,5 +78,5 @@ def test_patterns_as_java_and_javascript_take_them(draft: str) -> None:
         ({"ä": 1}, "Additional properties are not allowed"),
         ({"odd": "x"}, r"the schema's pattern '\(' cannot be used"),
     ):
-        with pytest.raises(Misfit, match=complaint):
+        with pytest.raises(SchemaMismatchError, match=complaint):
             encode(wrong)

@@ -6,11 +6,11 @@ import json
 import pytest
 
 from ktui.adapters.common.exact_json import parse_json
-from ktui.adapters.records.decoding.proto_text import descriptor_of
-from ktui.adapters.records.decoding.protobuf import reader_of
+from ktui.adapters.records.decoding.proto_text import parse_proto
+from ktui.adapters.records.decoding.protobuf import create_reader
 from ktui.adapters.records.decoding.registry_client import Schema
-from ktui.adapters.records.encoding.misfit import Misfit
-from ktui.adapters.records.encoding.protobuf import encoder_of
+from ktui.adapters.records.encoding.misfit import SchemaMismatchError
+from ktui.adapters.records.encoding.protobuf import create_encoder
 
 TEXT = """
 syntax = "proto3";
@@ -36,7 +36,7 @@ message Order {
 
 def schema(text: str = TEXT, message: str | None = None) -> Schema:
     return Schema(
-        "PROTOBUF", base64.b64encode(descriptor_of(text).SerializeToString()).decode(), message=message
+        "PROTOBUF", base64.b64encode(parse_proto(text).SerializeToString()).decode(), message=message
     )
 
 
@@ -47,18 +47,18 @@ def test_what_a_tail_shows_is_written_again() -> None:
         "at": "2026-01-02T03:04:05.678Z", "state": "PAID", "card": "47", "first": {"sku": "b", "price": 2.0},
         "raw": "/w==", "note": "x", "counts": [1, 2],
     }  # fmt: skip
-    encode, path, *_ = encoder_of(schema(message="shop.Order"))
+    encode, path, *_ = create_encoder(schema(message="shop.Order"))
     assert path == b"\x02\x02"
-    assert json.loads(reader_of(schema())(path + encode(content))) == content
+    assert json.loads(create_reader(schema())(path + encode(content))) == content
 
 
 def test_the_path_says_which_message_it_is() -> None:
-    assert encoder_of(schema()).path == b"\0"
-    assert encoder_of(schema(message="Item.Note")).path == b"\x04\0\0"
+    assert create_encoder(schema()).path == b"\0"
+    assert create_encoder(schema(message="Item.Note")).path == b"\x04\0\0"
     with pytest.raises(
         ValueError, match=r"no message Cart \(available: shop\.Item, shop\.Item\.Note, shop\.Order"
     ):
-        encoder_of(schema(message="Cart"))
+        create_encoder(schema(message="Cart"))
 
 
 @pytest.mark.parametrize(
@@ -82,12 +82,12 @@ def test_the_path_says_which_message_it_is() -> None:
     ],
 )  # fmt: skip
 def test_what_does_not_fit_is_told_with_its_place(text: str, complaint: str) -> None:
-    with pytest.raises(Misfit) as told:
-        encoder_of(schema(message="Order")).encode(parse_json(text))
+    with pytest.raises(SchemaMismatchError) as told:
+        create_encoder(schema(message="Order")).encode(parse_json(text))
     assert str(told.value).startswith(complaint)
 
 
 def test_what_proto2_requires() -> None:
     text = 'syntax = "proto2"; message A { required string b = 1; repeated A c = 2; }'
-    with pytest.raises(Misfit, match=r"c\[0\]\.b: required field is missing"):
-        encoder_of(schema(text)).encode({"b": "x", "c": [{}]})
+    with pytest.raises(SchemaMismatchError, match=r"c\[0\]\.b: required field is missing"):
+        create_encoder(schema(text)).encode({"b": "x", "c": [{}]})

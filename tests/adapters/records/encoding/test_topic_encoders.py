@@ -8,9 +8,9 @@ from collections.abc import Iterator
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.records.decoding.registry_client import Absent, RegistryClient
-from ktui.adapters.records.encoding.topic_encoders import TopicEncoders, newest_encoders
-from ktui.adapters.records.writing.lines import JsonLines, TextLines
+from ktui.adapters.records.decoding.registry_client import RegistryClient, RegistryNotFoundError
+from ktui.adapters.records.encoding.topic_encoders import TopicEncoders, fetch_latest_encoders
+from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser
 from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 
@@ -33,22 +33,22 @@ def with_keys(stub: StubRegistry) -> None:
 
 
 def encoders(stub: StubRegistry) -> TopicEncoders:
-    return newest_encoders(RegistryClient(stub.url, 5), "orders")
+    return fetch_latest_encoders(RegistryClient(stub.url, 5), "orders")
 
 
 def test_a_line_is_a_value(stub: StubRegistry) -> None:
-    lines = TextLines(separator=b":", encoders=encoders(stub))
+    lines = TextLineParser(separator=b":", encoders=encoders(stub))
     assert lines.parse_line(b'c42:{"id": 7}\r', 1) == NewRecord(SEVEN, b"c42")
     assert lines.parse_line(b" ", 2) is None
     with_keys(stub)
-    lines = TextLines(separator=b":", encoders=encoders(stub))
+    lines = TextLineParser(separator=b":", encoders=encoders(stub))
     for key in (b"c42", b'"c42"'):
         assert lines.parse_line(key + b':{"id": 7}', 1) == NewRecord(SEVEN, KEY)
 
 
 def test_a_line_may_be_a_whole_record(stub: StubRegistry) -> None:
     with_keys(stub)
-    lines = JsonLines(encoders=encoders(stub))
+    lines = JsonLineParser(encoders=encoders(stub))
     for value in ({"id": 7}, '{"id": 7}'):
         assert lines.parse_line(json.dumps({"key": "c42", "value": value}).encode(), 1) == NewRecord(
             SEVEN, KEY
@@ -57,7 +57,7 @@ def test_a_line_may_be_a_whole_record(stub: StubRegistry) -> None:
 
 
 def test_what_was_decoded_is_written_by_the_schema_of_this_topic(stub: StubRegistry) -> None:
-    lines = JsonLines(encoders=encoders(stub))
+    lines = JsonLineParser(encoders=encoders(stub))
     given = {
         "key": "k", "value": {"base64": "AAAAAAkO"}, "decoded": {"value": {"id": 7}},
         "headers": [["__value_schema_id", "x"], ["a", "1"], ["__key_schema_id", "y"]],
@@ -87,17 +87,17 @@ def test_what_was_decoded_is_written_by_the_schema_of_this_topic(stub: StubRegis
 )
 def test_a_line_that_does_not_fit(stub: StubRegistry, line: bytes, complaint: str) -> None:
     with pytest.raises(ConfigError) as told:
-        TextLines(encoders=encoders(stub)).parse_line(line, 3)
+        TextLineParser(encoders=encoders(stub)).parse_line(line, 3)
     assert str(told.value).startswith(complaint)
 
 
 def test_schemas_that_cannot_be_used(stub: StubRegistry) -> None:
-    with pytest.raises(Absent, match="subject payments-value is not in the registry"):
-        newest_encoders(RegistryClient(stub.url, 5), "payments")
+    with pytest.raises(RegistryNotFoundError, match="subject payments-value is not in the registry"):
+        fetch_latest_encoders(RegistryClient(stub.url, 5), "payments")
     with pytest.raises(
         ConfigError, match="message Order: the latest schema of orders-value is not a Protobuf schema"
     ):
-        newest_encoders(RegistryClient(stub.url, 5), "orders", "Order")
+        fetch_latest_encoders(RegistryClient(stub.url, 5), "orders", "Order")
     stub.add(101, '{"type": "record"}')
     with pytest.raises(ConfigError, match="the latest schema of orders-value cannot be used: "):
         encoders(stub)
@@ -128,9 +128,9 @@ def test_rules_for_writing_are_not_passed_over(stub: StubRegistry) -> None:
 def test_subjects_that_are_not_named_after_the_topic(stub: StubRegistry) -> None:
     with_keys(stub)
     client = RegistryClient(stub.url, 5)
-    others = newest_encoders(client, "copy", key_subject="orders-key", value_subject="orders-value")
-    lines = TextLines(separator=b":", encoders=others, null=b"null")
+    others = fetch_latest_encoders(client, "copy", key_subject="orders-key", value_subject="orders-value")
+    lines = TextLineParser(separator=b":", encoders=others, null=b"null")
     assert lines.parse_line(b'c42:{"id": 7}', 1) == NewRecord(SEVEN, KEY)
     assert lines.parse_line(b"c42:null", 1) == NewRecord(None, KEY)
-    with pytest.raises(Absent, match=r"subject shop\.Id is not in the registry"):
-        newest_encoders(client, "orders", key_subject="shop.Id")
+    with pytest.raises(RegistryNotFoundError, match=r"subject shop\.Id is not in the registry"):
+        fetch_latest_encoders(client, "orders", key_subject="shop.Id")

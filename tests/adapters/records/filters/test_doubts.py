@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.records.filters.doubts import doubt_of
+from ktui.adapters.records.filters.doubts import syntax_hint
 from ktui.adapters.records.filters.filter_text import parse_filter
 
 
@@ -25,7 +25,7 @@ from ktui.adapters.records.filters.filter_text import parse_filter
     ],
 )
 def test_what_may_have_been_meant(typed: str, advice: str) -> None:
-    doubt = doubt_of(parse_filter(typed, 0))
+    doubt = syntax_hint(parse_filter(typed, 0))
     assert doubt is not None
     assert doubt.endswith(advice)
 
@@ -34,4 +34,4 @@ def test_what_may_have_been_meant(typed: str, advice: str) -> None:
     "typed", ["", "c42", "http://x/y", "13:00", "status=failed", "key=c42", "key~^/a/b$", "payment late"]
 )
 def test_nothing_to_doubt(typed: str) -> None:
-    assert doubt_of(parse_filter(typed, 0)) is None
+    assert syntax_hint(parse_filter(typed, 0)) is None

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from ktui.adapters.records.filters.literal import literal_of
+from ktui.adapters.records.filters.literal import required_literal
 
 
 @pytest.mark.parametrize(
@@ -33,7 +33,7 @@ from ktui.adapters.records.filters.literal import literal_of
 )
 def test_literal(pattern: str, literal: str) -> None:
     re.compile(pattern)
-    assert literal_of(pattern) == literal
+    assert required_literal(pattern) == literal
 
 
 PIECES = [*"abc", "ab", ".", "[ab]", "[^a]", r"\d", r"\w", r"\.", "(ab)", "(a|b)", "a?", "b*", "c+", "a{2}", "^", "$",
@@ -52,5 +52,5 @@ def test_every_match_contains_it() -> None:
             continue
         if found:
             matched += 1
-            assert literal_of(pattern) in found[0], (pattern, text)
+            assert required_literal(pattern) in found[0], (pattern, text)
     assert matched > 400

@@ -8,7 +8,7 @@ import pytest
 
 from ktui.adapters.records.filters import native_search
 from ktui.adapters.records.filters.native_search import is_surely_absent
-from ktui.adapters.records.filters.needles import last_in
+from ktui.adapters.records.filters.needles import find_last
 
 
 @pytest.mark.thorough_except("bytes")
@@ -20,7 +20,7 @@ def test_as_python_searches(kind: type[bytes]) -> None:
         needle = bytes(chance.choices(b"ab\0", k=chance.randint(1, 16)))
         start = chance.randint(0, 20_000)
         end = chance.randint(start, len(data))
-        assert last_in(data, needle, start, end) == data.rfind(needle, start, end)
+        assert find_last(data, needle, start, end) == data.rfind(needle, start, end)
 
 
 def test_memory_can_be_shortened_after_a_search() -> None:

@@ -8,7 +8,7 @@ from uuid import UUID
 import pytest
 
 from ktui.adapters.records.filters.filter_text import parse_filter
-from ktui.adapters.records.filters.traces import Trace, traces_of
+from ktui.adapters.records.filters.traces import Trace, extract_traces
 from tests.support.records import record
 
 TRACE = "0bf92f3577b34da6a3ce929d0e0e4736"
@@ -48,13 +48,13 @@ def test_a_trace(typed: str, name: str, value: str) -> None:
 @pytest.mark.parametrize("id", ["order-1", "zürich-7", "shop\\7"])
 def test_an_id_in_a_json_string_is_offered_bare_and_found(id: str, is_ascii: bool) -> None:
     header = ("correlationId", json.dumps(id, ensure_ascii=is_ascii).encode())
-    assert list(traces_of([header])) == [Trace("correlationId", id)]
+    assert list(extract_traces([header])) == [Trace("correlationId", id)]
     assert is_found(id, *header)
 
 
 @pytest.mark.parametrize("value", ['"', '"a"b"', r'"\ud800"'])
 def test_quotes_around_invalid_json_are_part_of_the_id(value: str) -> None:
-    assert list(traces_of([("correlationId", value.encode())])) == [Trace("correlationId", value)]
+    assert list(extract_traces([("correlationId", value.encode())])) == [Trace("correlationId", value)]
 
 
 @pytest.mark.parametrize(
@@ -85,7 +85,7 @@ def test_what_a_record_names_is_found_again() -> None:
         ("kafka_correlationId", b"\0\xff"),
         ("b3", b"0"),
     )
-    assert list(traces_of(headers)) == [Trace("kafka_correlationId", "0x00ff")]
+    assert list(extract_traces(headers)) == [Trace("kafka_correlationId", "0x00ff")]
     assert is_found("0x00ff", *headers[1])
 
 

@@ -5,15 +5,15 @@ import random
 import pytest
 from confluent_kafka import cimpl
 
-from ktui.adapters.records.partitioning.learner import Learner
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
 from ktui.adapters.records.partitioning.partitioners import (
     PARTITIONERS,
     fnv1a,
-    java_bytes,
-    java_string,
+    java_bytes_hash,
+    java_string_hash,
     murmur2,
     murmur2_kafkajs,
-    partition_of,
+    partition_for_key,
 )
 
 
@@ -50,8 +50,8 @@ def test_murmur2_of_kafkajs_own_tests(key: bytes, signed: int) -> None:
 
 
 def test_java_hashes() -> None:
-    assert java_string(b"hello") == 99162322
-    assert java_bytes(b"\x01\xff") == 31 * (31 + 1) - 1
+    assert java_string_hash(b"hello") == 99162322
+    assert java_bytes_hash(b"\x01\xff") == 31 * (31 + 1) - 1
     assert fnv1a(b"") == 0x811C9DC5
     assert fnv1a(b"foobar") == 0xBF9CF968
 
@@ -61,10 +61,10 @@ def test_as_librdkafka() -> None:
     chance = random.Random(3)
     for _ in range(500):
         key = chance.randbytes(chance.randint(1, 40))
-        assert cimpl.murmur2(key, 12) == partition_of("murmur2", key, 12)
-        assert cimpl.consistent(key, 12) == partition_of("crc32", key, 12)
+        assert cimpl.murmur2(key, 12) == partition_for_key("murmur2", key, 12)
+        assert cimpl.consistent(key, 12) == partition_for_key("crc32", key, 12)
         assert cimpl.fnv1a(key, 12) in {
-            partition_of(name, key, 12) for name in PARTITIONERS if "fnv1a" in name
+            partition_for_key(name, key, 12) for name in PARTITIONERS if "fnv1a" in name
         }
 
 
@@ -75,23 +75,23 @@ def keys(number: int) -> list[bytes]:
 @pytest.mark.parametrize("name", PARTITIONERS)
 @pytest.mark.parametrize("count", [2, 12, 64])
 def test_every_partitioner_is_learned(name: str, count: int) -> None:
-    learner = Learner(count)
+    learner = PartitionerLearner(count)
     for key in keys(600):
-        learner.observe(partition_of(name, key, count), key)
+        learner.observe(partition_for_key(name, key, count), key)
     found = learner.evidence(b"wanted")
-    assert found.partition == partition_of(name, b"wanted", count)
+    assert found.partition == partition_for_key(name, b"wanted", count)
     assert found.partitioner is not None
     assert (found.samples, found.keys) == (600, 600)
 
 
 def test_of_one_partition_nothing_is_learned() -> None:
-    assert Learner(1).evidence(b"x").partition is None
+    assert PartitionerLearner(1).evidence(b"x").partition is None
 
 
 def test_few_keys_are_no_evidence() -> None:
-    learner = Learner(12)
+    learner = PartitionerLearner(12)
     for key in keys(5) * 100:
-        learner.observe(partition_of("murmur2", key, 12), key)
+        learner.observe(partition_for_key("murmur2", key, 12), key)
     found = learner.evidence(b"x")
     assert found.partition is None
     assert found.why_all == "too few keys to identify the partitioner (5 distinct keys in 500 samples)"
@@ -100,9 +100,9 @@ def test_few_keys_are_no_evidence() -> None:
 
 
 def test_a_minority_is_seen() -> None:
-    learner = Learner(12)
+    learner = PartitionerLearner(12)
     for number, key in enumerate(keys(600)):
-        learner.observe(partition_of("crc32" if number % 10 == 0 else "murmur2", key, 12), key)
+        learner.observe(partition_for_key("crc32" if number % 10 == 0 else "murmur2", key, 12), key)
     found = learner.evidence(b"x")
     assert found.partition is None
     assert found.partitioner is None
@@ -112,9 +112,9 @@ def test_a_minority_is_seen() -> None:
 
 
 def test_an_expanded_topic_is_named() -> None:
-    learner = Learner(12)
+    learner = PartitionerLearner(12)
     for number, key in enumerate(keys(600)):
-        learner.observe(partition_of("murmur2", key, 6 if number < 300 else 12), key)
+        learner.observe(partition_for_key("murmur2", key, 6 if number < 300 else 12), key)
     found = learner.evidence(b"x")
     assert found.partition is None
     assert found.why_all is not None
@@ -128,32 +128,34 @@ def test_to_say_why_no_key_is_hashed_for_every_number_of_partitions(monkeypatch:
         hashed.append(key)
         return murmur2(key)
 
-    learner, chance = Learner(1_000), random.Random(6)
+    learner, chance = PartitionerLearner(1_000), random.Random(6)
     for number, key in enumerate(keys(600)):
-        learner.observe(partition_of("murmur2", key, 1_000) if number % 3 else chance.randrange(1_000), key)
+        learner.observe(
+            partition_for_key("murmur2", key, 1_000) if number % 3 else chance.randrange(1_000), key
+        )
     monkeypatch.setitem(PARTITIONERS, "murmur2", (counted, PARTITIONERS["murmur2"][1]))  # type: ignore[arg-type]
     assert "several partitioners" in str(learner.evidence(b"x").why_all)
     assert len(hashed) <= 2 * 600
 
 
 def test_random_places_fit_nothing() -> None:
-    learner, chance = Learner(12), random.Random(5)
+    learner, chance = PartitionerLearner(12), random.Random(5)
     for key in keys(600):
         learner.observe(chance.randrange(12), key)
     assert learner.evidence(b"x").why_all == "no known partitioner matches the 600 sampled keys"
 
 
 def test_looking_while_reading_gets_rarer() -> None:
-    learner = Learner(12)
+    learner = PartitionerLearner(12)
     assert [learner.claim_samples(3), learner.claim_samples(100)] == [3, 8]
     taken = sum(learner.claim_samples(100) for _ in range(10_000))
     assert 500 + 1_000_000 / 64 - 20 <= taken <= 500 + 1_000_000 / 64 + 20
 
 
 def test_a_contradiction_while_reading_widens() -> None:
-    learner = Learner(12)
+    learner = PartitionerLearner(12)
     for key in keys(300):
-        learner.observe(partition_of("murmur2", key, 12), key)
+        learner.observe(partition_for_key("murmur2", key, 12), key)
     assert learner.evidence(b"x").partition is not None
-    learner.observe((partition_of("murmur2", b"odd", 12) + 1) % 12, b"odd")
+    learner.observe((partition_for_key("murmur2", b"odd", 12) + 1) % 12, b"odd")
     assert learner.evidence(b"x").partition is None

@@ -11,9 +11,9 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.records.reading import around
 from ktui.adapters.records.reading import engine as engine_module
-from ktui.adapters.records.reading.engine import Engine
+from ktui.adapters.records.reading.engine import TailEngine
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
-from ktui.adapters.records.reading.record_buffer import Keeper
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.record import Record, TimestampType
 from ktui.adapters.records.tail_spec import TailSpec
@@ -24,8 +24,8 @@ UNASKED: Final[Any] = None
 """Pool and lookup."""
 
 
-def engine() -> Engine:
-    return Engine(TailContext(TailSpec("t"), Keeper(1 << 20, None)), UNASKED, UNASKED)
+def engine() -> TailEngine:
+    return TailEngine(TailContext(TailSpec("t"), RecordBuffer(1 << 20, None)), UNASKED, UNASKED)
 
 
 def topic(number: bytes | None, *, partitions: int = 1, epoch: int = 0) -> TopicDescription:
@@ -97,6 +97,6 @@ async def test_the_last_records_are_those_next_to_the_end(
     ("most", "said"), [(1, "Stopped after 1 matching record."), (2, "Stopped after 2 matching records.")]
 )
 async def test_the_end_by_a_number_of_records_is_told_in_english(most: int, said: str) -> None:
-    run = TailContext(TailSpec("t", max_records=most), Keeper(1 << 20, None))
+    run = TailContext(TailSpec("t", max_records=most), RecordBuffer(1 << 20, None))
     await run.deliver([Record("t", 0, n, 1, TimestampType.CREATE, b"k", b"v") for n in range(3)])
     assert (run.matched, run.sentence) == (most, said)

@@ -10,11 +10,11 @@ from typing import Any
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.records.decoding.json_values import JsonValues
+from ktui.adapters.records.decoding.json_values import ValueJsonDecoder
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.filter_text import parse_filter
-from ktui.adapters.records.reading.record_buffer import Keeper
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.scan import ScanJob, scan
 from ktui.adapters.records.reading.start import LiveTail
@@ -51,10 +51,10 @@ def record_set() -> bytes:
 
 async def given(run: TailContext) -> list[int]:
     """The offsets that match, as a reader takes the steps."""
-    from ktui.adapters.client.batches.walk import walk
+    from ktui.adapters.client.batches.walk import parse_batches
 
     data = record_set()
-    for found in scan(ScanJob("t", 0, data, walk(data, 0, len(data)), 0, None, None), run):
+    for found in scan(ScanJob("t", 0, data, parse_batches(data, 0, len(data)), 0, None, None), run):
         if found.missing is not None:
             await asyncio.wait_for(found.missing.over(), 20)
         if found.matched:
@@ -63,8 +63,8 @@ async def given(run: TailContext) -> list[int]:
 
 
 async def test_fields_are_read_by_the_schema_and_what_cannot_be_is_told(registry: StubRegistry) -> None:
-    run = TailContext(TailSpec("t"), Keeper(1 << 20, None))
-    by_schema = JsonValues(SchemaRegistry(registry.url), run.note)
+    run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
+    by_schema = ValueJsonDecoder(SchemaRegistry(registry.url), run.note)
     run.spec = TailSpec("t", filter=parse_filter(WANTED, 0).with_decoders(by_schema))
     assert await given(run) == [2, 5, 8, 9]
     assert run.view().notes == (
@@ -77,7 +77,7 @@ async def test_fields_are_read_by_the_schema_and_what_cannot_be_is_told(registry
 
 
 async def test_without_a_registry_only_plain_json_has_fields() -> None:
-    run = TailContext(TailSpec("t", filter=parse_filter(WANTED, 0)), Keeper(1 << 20, None))
+    run = TailContext(TailSpec("t", filter=parse_filter(WANTED, 0)), RecordBuffer(1 << 20, None))
     assert await given(run) == [9]
 
 

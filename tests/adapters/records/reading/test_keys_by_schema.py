@@ -8,18 +8,24 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.client.batches.compiled_reader import has_keys_by_schema
+from ktui.adapters.client.batches.compiled_reader import has_schema_keys
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.records.filters.filter_text import parse_filter
-from ktui.adapters.records.partitioning.learner import Learner
-from ktui.adapters.records.partitioning.partitioners import partition_of
-from ktui.adapters.records.reading.record_buffer import Keeper
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.partitioning.partitioners import partition_for_key
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.scan import scan
-from ktui.adapters.records.reading.start import fitting, registry_for
-from ktui.adapters.records.reading.unread import KEYS_AS_BYTES, NO_JSON, NO_REGISTRY, Fields, Keys
+from ktui.adapters.records.reading.start import make_filter_adapter, registry_for
+from ktui.adapters.records.reading.unread import (
+    KEYS_AS_BYTES,
+    NO_JSON,
+    NO_REGISTRY,
+    CachingJsonReader,
+    KeyTextReader,
+)
 from ktui.adapters.records.tail_spec import TailSpec
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.decoding.test_decoder import avro, framed
@@ -53,9 +59,12 @@ def batches(codec: int) -> bytes:
 
 async def found(text: str, url: str | None, codec: int = 0) -> tuple[list[int], tuple[str, ...]]:
     """Offsets that match, and what is told of them."""
-    run = TailContext(TailSpec("t"), Keeper(1 << 20, None))
+    run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
     run.spec = TailSpec(
-        "t", filter=fitting(registry_for(ConnectionConfig(schema_registry=url)), run)(parse_filter(text, 0))
+        "t",
+        filter=make_filter_adapter(registry_for(ConnectionConfig(schema_registry=url)), run)(
+            parse_filter(text, 0)
+        ),
     )
     for step in scan(job(batches(codec)), run):
         if step.missing is not None:
@@ -69,8 +78,8 @@ async def found(text: str, url: str | None, codec: int = 0) -> tuple[list[int], 
 async def test_keys_with_a_schema_are_found_behind_a_record_without_a_key(
     first: bytes | None, codec: int, registry: StubRegistry
 ) -> None:
-    run = TailContext(TailSpec("t"), Keeper(1 << 20, None))
-    wanted = fitting(registry_for(ConnectionConfig(schema_registry=registry.url)), run)(
+    run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
+    wanted = make_filter_adapter(registry_for(ConnectionConfig(schema_registry=registry.url)), run)(
         parse_filter("key=42", 0)
     )
     run.spec = TailSpec("t", filter=wanted)
@@ -110,9 +119,12 @@ async def test_with_a_registry(registry: StubRegistry, text: str, offsets: list[
 async def test_with_a_schema_in_a_file(tmp_path: Path, text: str, offsets: list[int], codec: int) -> None:
     (tmp_path / "key.avsc").write_text('"string"')
     files = (SchemaFile("t", str(tmp_path / "key.avsc"), part=RecordPart.KEY),)
-    run = TailContext(TailSpec("t"), Keeper(1 << 20, None))
+    run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
     run.spec = TailSpec(
-        "t", filter=fitting(registry_for(ConnectionConfig(schema_files=files)), run)(parse_filter(text, 0))
+        "t",
+        filter=make_filter_adapter(registry_for(ConnectionConfig(schema_files=files)), run)(
+            parse_filter(text, 0)
+        ),
     )
     assert run.filter.exact_key is None
     data = b"".join(
@@ -132,13 +144,13 @@ async def test_without_a_registry_it_is_told() -> None:
 async def test_values_without_fields_are_told() -> None:
     assert await found(".id == 1", None) == ([1, 2, 3, 4, 5], (NO_JSON,))
     told: list[str] = []
-    Fields(None, told.append)(framed(7, b"x"))
+    CachingJsonReader(None, told.append)(framed(7, b"x"))
     assert told == [NO_REGISTRY]
 
 
 def test_numbers_that_look_like_ids_are_not_asked_for_for_ever() -> None:
     asked: list[bytes | None] = []
-    keys = Keys(lambda key, headers: asked.append(key))
+    keys = KeyTextReader(lambda key, headers: asked.append(key))
     for number in range(1_000):
         keys((number + 1 << 24).to_bytes(8, "big"))
     assert len(asked) == 21
@@ -147,24 +159,24 @@ def test_numbers_that_look_like_ids_are_not_asked_for_for_ever() -> None:
 def test_a_schema_that_a_header_names() -> None:
     named = batch([Made(0, 1, b"c42", b"v", [("__key_schema_id", bytes(5))])])
     plain = batch([Made(0, 1, b"c42", b"v", [("__value_schema_id", bytes(5))])])
-    assert [has_keys_by_schema(data, job(data).batches[0], None) for data in (named, plain)] == [True, False]
+    assert [has_schema_keys(data, job(data).batches[0], None) for data in (named, plain)] == [True, False]
 
 
-def learned(name: str) -> Learner:
-    learner = Learner(12)
+def learned(name: str) -> PartitionerLearner:
+    learner = PartitionerLearner(12)
     for number in range(300):
         key = b"customer-%d" % number
-        learner.observe(partition_of(name, key, 12), key)
+        learner.observe(partition_for_key(name, key, 12), key)
     return learner
 
 
 def test_where_a_key_lies_that_a_schema_was_used_for_is_not_known() -> None:
     learner = learned("murmur2")
     key = framed(1, b"\x06c42")
-    learner.observe(partition_of("murmur2", key, 12), key)
+    learner.observe(partition_for_key("murmur2", key, 12), key)
     assert learner.is_contradicted
     assert learner.evidence(b"c42").why_all == "keys use a schema, so the key's partition is unknown"
-    assert learner.evidence(key).partition == partition_of("murmur2", key, 12)
+    assert learner.evidence(key).partition == partition_for_key("murmur2", key, 12)
 
 
 def test_librdkafka_puts_empty_keys_anywhere() -> None:
@@ -172,7 +184,7 @@ def test_librdkafka_puts_empty_keys_anywhere() -> None:
     by_librdkafka.observe(7, b"")
     assert by_librdkafka.evidence(b"c42").partition is not None
     assert by_librdkafka.evidence(b"").why_all == "librdkafka sends empty keys to any partition"
-    assert by_java.evidence(b"").partition == partition_of("murmur2", b"", 12)
+    assert by_java.evidence(b"").partition == partition_for_key("murmur2", b"", 12)
 
 
 def test_a_key_by_a_schema_is_noticed_wherever_it_stands_behind_records_without_one() -> None:
@@ -191,4 +203,4 @@ def test_a_key_by_a_schema_is_noticed_wherever_it_stands_behind_records_without_
             for n in range(count + 1)
         ]
         data = batch(made)
-        assert has_keys_by_schema(data, job(data).batches[0], None) is (at > 0)
+        assert has_schema_keys(data, job(data).batches[0], None) is (at > 0)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.records.reading.newest import MOST_PARTITIONS, RECORDS, newest_records
+from ktui.adapters.records.reading.newest import MAX_PREVIEW_PARTITIONS, PREVIEW_RECORDS, fetch_recent_records
 from tests.support.clusters.log_cluster import LogCluster
 
 
@@ -14,11 +14,11 @@ async def test_of_many_partitions_few_are_read_and_only_once() -> None:
     for index, log in enumerate(cluster.create("t", 500)[1:], 1):
         log.log_start = 100 * index - 20
         log.append([(None, b"")] * 20)
-    found = await newest_records(cluster.pool, cluster.topic("t"))
-    assert [one.place for one in found.records] == [(499, 49_899 - back) for back in range(RECORDS)]
-    assert found.left_out == 499 - MOST_PARTITIONS
-    assert await newest_records(cluster.pool, cluster.topic("t"), found) is found
-    assert len(cluster.fetches) == MOST_PARTITIONS
+    found = await fetch_recent_records(cluster.pool, cluster.topic("t"))
+    assert [one.place for one in found.records] == [(499, 49_899 - back) for back in range(PREVIEW_RECORDS)]
+    assert found.left_out == 499 - MAX_PREVIEW_PARTITIONS
+    assert await fetch_recent_records(cluster.pool, cluster.topic("t"), found) is found
+    assert len(cluster.fetches) == MAX_PREVIEW_PARTITIONS
 
 
 async def test_of_large_records_the_very_last_are_read() -> None:
@@ -26,7 +26,7 @@ async def test_of_large_records_the_very_last_are_read() -> None:
     (log,) = cluster.create("t")
     for _ in range(100):
         log.append([(None, bytes(20_000))])
-    found = await newest_records(cluster.pool, cluster.topic("t"))
+    found = await fetch_recent_records(cluster.pool, cluster.topic("t"))
     assert ([one.offset for one in found.records], len(cluster.fetches)) == ([99, 98], 3)
 
 
@@ -34,7 +34,7 @@ async def test_a_silent_leader_is_not_taken_for_an_empty_partition() -> None:
     cluster = LogCluster()
     cluster.create("t", 2)[1].leader = 2
     cluster.unreachable = {2}
-    assert (await newest_records(cluster.pool, cluster.topic("t"))).left_out == 1
+    assert (await fetch_recent_records(cluster.pool, cluster.topic("t"))).left_out == 1
     cluster.unreachable = {1, 2}
     with pytest.raises(NoResponseError):
-        await newest_records(cluster.pool, cluster.topic("t"))
+        await fetch_recent_records(cluster.pool, cluster.topic("t"))

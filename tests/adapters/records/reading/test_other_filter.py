@@ -74,7 +74,7 @@ async def test_a_tail_that_has_ended_shows_what_another_filter_leaves_of_it() ->
 async def test_a_filter_that_would_never_end_says_so_and_leaves_what_is_kept(
     has_ended: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(expressions, "PATIENCE_S", 0.1)
+    monkeypatch.setattr(expressions, "BACKGROUND_TIMEOUT_S", 0.1)
     views: asyncio.Queue[TailSnapshot] = asyncio.Queue()
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST), views.put_nowait)
     await tail._context.deliver([Record("t", 1, 7, 1, TimestampType.CREATE, b"c1", b"a" * 60)])

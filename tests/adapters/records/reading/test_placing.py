@@ -7,17 +7,17 @@ from typing import Any
 import pytest
 
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
-from ktui.adapters.client.protocol.error_codes import refusal
+from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.types import OffsetSpec
-from ktui.adapters.records.reading.engine import how_it_ended
+from ktui.adapters.records.reading.engine import completion_message
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
-from ktui.adapters.records.reading.placing import place
-from ktui.adapters.records.reading.reaching import count_back
-from ktui.adapters.records.reading.record_buffer import Keeper
+from ktui.adapters.records.reading.placing import assign_start_offsets
+from ktui.adapters.records.reading.reaching import adjust_starts_for_gaps
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
 from ktui.adapters.records.reading.run import TailContext
-from ktui.adapters.records.reading.start import lookup_of
+from ktui.adapters.records.reading.start import create_topic_lookup
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import Back, Since
+from ktui.adapters.records.tail_start import LastRecords, Since
 from ktui.adapters.records.tail_view import StopReason
 from tests.support.clusters.log_cluster import LogCluster
 
@@ -26,14 +26,14 @@ class OldTopic:
     """Its records have no time."""
 
     async def offsets(self, leaders: dict[int, int], at: Any, **_: Any) -> dict[int, Any]:
-        refused = refusal(ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, needs="")
+        refused = error_for_code(ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, needs="")
         return {partition: 7 if isinstance(at, OffsetSpec) else refused for partition in leaders}
 
 
 async def test_a_moment_in_records_without_time_is_refused_at_once() -> None:
-    run = TailContext(TailSpec("old", start=Since(1)), Keeper(1 << 20, None))
+    run = TailContext(TailSpec("old", start=Since(1)), RecordBuffer(1 << 20, None))
     run.cursors[0] = PartitionCursor(0, leader=1)
-    await place(run, OldTopic())  # type: ignore[arg-type]
+    await assign_start_offsets(run, OldTopic())  # type: ignore[arg-type]
     assert run.stopped is StopReason.FAILED
     assert run.sentence is not None
     assert run.sentence.startswith("The records in old have no timestamps")
@@ -61,9 +61,9 @@ class Untimed:
 async def test_it_is_told_where_no_record_has_a_time_to_begin_at(
     times: dict[int, int | None], who: str | None
 ) -> None:
-    run = TailContext(TailSpec("t", start=Since(500)), Keeper(1 << 20, None))
+    run = TailContext(TailSpec("t", start=Since(500)), RecordBuffer(1 << 20, None))
     run.cursors = {of: PartitionCursor(of, leader=1) for of in times}
-    await place(run, Untimed(times))  # type: ignore[arg-type]
+    await assign_start_offsets(run, Untimed(times))  # type: ignore[arg-type]
     assert [cursor.position for cursor in run.cursors.values()] == [
         0 if time == 900 else 10 for time in times.values()
     ]
@@ -81,13 +81,13 @@ async def test_so_many_records_back_where_each_is_a_transaction(count: int, firs
     for _ in range(30):
         log.begin_transaction()
         log.end_transaction(commit=True)
-    run = TailContext(TailSpec("t", start=Back(count)), Keeper(1 << 20, None))
+    run = TailContext(TailSpec("t", start=LastRecords(count)), RecordBuffer(1 << 20, None))
     run.topic_id, run.cursors[0] = cluster.topic_ids["t"], PartitionCursor(0, leader=1)
-    await place(run, lookup_of(cluster.pool, cluster, "t"))
-    await count_back(run, cluster.pool)
+    await assign_start_offsets(run, create_topic_lookup(cluster.pool, cluster, "t"))
+    await adjust_starts_for_gaps(run, cluster.pool)
     assert run.cursors[0].position == first
 
 
 def test_what_could_not_be_read_is_not_said_to_be_read() -> None:
-    assert how_it_ended(0) == "All records were read."
-    assert how_it_ended(2) == "Reached the end, but 2 batches could not be read."
+    assert completion_message(0) == "All records were read."
+    assert completion_message(2) == "Reached the end, but 2 batches could not be read."

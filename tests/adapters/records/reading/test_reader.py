@@ -8,14 +8,14 @@ import pytest
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchResponse
-from ktui.adapters.common.errors import AuthorizationError, ConnectFailed, ConnectStep
-from ktui.adapters.records.filters.conditions import Within
+from ktui.adapters.common.errors import AuthorizationError, ConnectError, ConnectStep
+from ktui.adapters.records.filters.conditions import InTimeRange
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.reading import reader as reader_module
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.reader import BrokerReader
-from ktui.adapters.records.reading.record_buffer import Keeper
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.scan import ScanStep
 from ktui.adapters.records.reading.unread import NO_TIME
@@ -23,22 +23,22 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
 from ktui.adapters.records.tail_view import StopReason
 from ktui.adapters.typed import expressions
-from ktui.adapters.typed.expressions import TakesTooLong
-from ktui.adapters.typed.json_fields import NotYet
+from ktui.adapters.typed.expressions import RegexTimeoutError
+from ktui.adapters.typed.json_fields import EvaluationPendingError
 from tests.adapters.records.reading.made_batches import Made, batch, legacy
 from tests.support.patience import PATIENCE_S
 
 
 class DeadLink:
     async def versions(self) -> dict[int, VersionRange]:
-        raise ConnectFailed("h:1", ConnectStep.CONNECT, "connection refused")
+        raise ConnectError("h:1", ConnectStep.CONNECT, "connection refused")
 
     async def request(self, *arguments: Any, is_flexible: bool) -> bytes:
         raise AssertionError("nothing can be sent")
 
 
 def of_one(**given: Any) -> tuple[TailContext, PartitionCursor, BrokerReader]:
-    run = TailContext(TailSpec("t", EARLIEST), Keeper(1 << 20, None))
+    run = TailContext(TailSpec("t", EARLIEST), RecordBuffer(1 << 20, None))
     cursor = run.cursors[0] = PartitionCursor(0, leader=1, leader_epoch=4, start=0, position=0, **given)
     return run, cursor, BrokerReader(run, 1, DeadLink())
 
@@ -74,7 +74,7 @@ async def test_records_without_a_time_are_told_where_one_is_wanted(magic: int) -
     untimed = [Made(0, -1, b"k", b"v", [])]
     data = batch(untimed) if magic else legacy(untimed, magic=0)
     run, cursor, reader = of_one()
-    run.spec = TailSpec("t", EARLIEST, Filter((Within(since=5),)))
+    run.spec = TailSpec("t", EARLIEST, Filter((InTimeRange(since=5),)))
     reader._claim_partitions()
     await reader._scan_or_fail(reader._process_response(answer(data), [cursor]), run.generation)
     assert (run.seen, len(run.order), run.view().notes) == (1, 0, (NO_TIME,))
@@ -87,7 +87,7 @@ async def test_records_without_a_time_are_told_where_one_is_wanted(magic: int) -
 async def test_an_expression_that_would_never_end_ends_the_tail(
     text: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(expressions, "PATIENCE_S", 0.1)
+    monkeypatch.setattr(expressions, "BACKGROUND_TIMEOUT_S", 0.1)
     long = b"a" * 60
     run, cursor, reader = of_one()
     run.spec = TailSpec("t", EARLIEST, parse_filter(text, 0))
@@ -100,11 +100,11 @@ async def test_an_expression_that_would_never_end_ends_the_tail(
 
 async def test_what_takes_long_in_some_values_is_found_all_the_same(monkeypatch: pytest.MonkeyPatch) -> None:
     """Beside the loop; no record is looked at twice."""
-    monkeypatch.setattr(expressions, "LIMIT_S", 1e-6)
+    monkeypatch.setattr(expressions, "SEARCH_TIMEOUT_S", 1e-6)
     settled: list[int] = []
-    settle = TakesTooLong.retry_search
+    settle = RegexTimeoutError.retry_search
     monkeypatch.setattr(
-        TakesTooLong, "retry_search", lambda slow: (settled.append(len(slow.text)), settle(slow))
+        RegexTimeoutError, "retry_search", lambda slow: (settled.append(len(slow.text)), settle(slow))
     )
     run, cursor, reader = of_one()
     run.spec = TailSpec("t", EARLIEST, parse_filter("value~a+b+!", 0))
@@ -130,7 +130,7 @@ async def test_a_reader_that_ends_gives_back_what_it_has_not_worked_through(
         await asyncio.Event().wait()
 
     monkeypatch.setattr(reader_module, "fetch", fetch)
-    monkeypatch.setattr(reader_module, "scan", lambda *_: [ScanStep(0, missing=NotYet(over))])
+    monkeypatch.setattr(reader_module, "scan", lambda *_: [ScanStep(0, missing=EvaluationPendingError(over))])
     reading = asyncio.create_task(reader.read())
     await asyncio.wait_for(is_at_work.wait(), PATIENCE_S)
     assert cursor.position == 6

@@ -5,8 +5,8 @@ import random
 
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.lazy_records import LazyRecords
-from ktui.adapters.records.reading.budget import Budget, PaceMeter
-from ktui.adapters.records.reading.record_buffer import Handover, Keeper
+from ktui.adapters.records.reading.budget import BandwidthLimiter, ThroughputMeter
+from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
 from ktui.adapters.records.record import Record, TimestampType
 from tests.support.patience import PATIENCE_S
 
@@ -17,7 +17,7 @@ def record(offset: int, size: int = 10) -> Record:
 
 
 async def test_memory_is_bounded_and_what_is_dropped_is_counted() -> None:
-    keeper, given = Keeper(1 << 20, None), 0
+    keeper, given = RecordBuffer(1 << 20, None), 0
     for start in range(0, 20_000, 100):
         await keeper.take([record(start + n, size=n) for n in range(100)])
         given += 100
@@ -34,7 +34,7 @@ async def test_memory_is_bounded_and_what_is_dropped_is_counted() -> None:
 
 async def test_records_that_are_made_later_are_kept_as_those_that_were_made() -> None:
     chance = random.Random(3)
-    lazy, eager, offset = Keeper(1 << 18, 1_000), Keeper(1 << 18, 1_000), 0
+    lazy, eager, offset = RecordBuffer(1 << 18, 1_000), RecordBuffer(1 << 18, 1_000), 0
     for _ in range(300):
         size = chance.choice([1, 1, 3, 40, 300])
         some = [record(offset + n, chance.choice([0, 10, 999, 1_001])) for n in range(size)]
@@ -59,7 +59,7 @@ async def test_records_that_are_made_later_are_kept_as_those_that_were_made() ->
 
 
 async def test_what_a_filter_cannot_see_of_a_long_value_is_counted() -> None:
-    keeper = Keeper(1 << 20, 100)
+    keeper = RecordBuffer(1 << 20, 100)
     await keeper.take([record(1), record(2, size=101), record(3, size=102)])
     assert keeper.restart(parse_filter("key=odd value*=w", 0)) == 3
     assert (keeper.shown, keeper.unsure) == (0, 2)
@@ -68,14 +68,14 @@ async def test_what_a_filter_cannot_see_of_a_long_value_is_counted() -> None:
 
 
 async def test_one_record_larger_than_all_memory() -> None:
-    keeper = Keeper(1 << 16, None)
+    keeper = RecordBuffer(1 << 16, None)
     await keeper.take([record(1), record(2, size=1 << 20)])
     assert [one.offset for one in keeper.window()] == [2]
     assert keeper.dropped == 1
 
 
 async def test_long_values_are_cut() -> None:
-    keeper = Keeper(1 << 20, 100)
+    keeper = RecordBuffer(1 << 20, 100)
     await keeper.take([record(1, size=100), record(2, size=101)])
     whole, cut = keeper.window()
     assert (len(whole.value or b""), whole.cut) == (100, 0)
@@ -83,7 +83,7 @@ async def test_long_values_are_cut() -> None:
 
 
 async def test_another_filter_looks_through_what_is_kept() -> None:
-    keeper = Keeper(1 << 20, None)
+    keeper = RecordBuffer(1 << 20, None)
     await keeper.take([record(n) for n in range(700)])
     end = keeper.window().end
     assert keeper.restart(parse_filter("key=odd", 0)) == 700
@@ -95,7 +95,7 @@ async def test_another_filter_looks_through_what_is_kept() -> None:
 
 
 async def test_a_view_does_not_change_afterwards() -> None:
-    keeper = Keeper(1 << 20, None)
+    keeper = RecordBuffer(1 << 20, None)
     await keeper.take([record(0)])
     window = keeper.window()
     await keeper.take([record(n) for n in range(1, 600)])
@@ -103,7 +103,7 @@ async def test_a_view_does_not_change_afterwards() -> None:
 
 
 async def test_who_hands_over_waits_for_who_takes() -> None:
-    handover, given = Handover(), 0
+    handover, given = RecordQueue(), 0
 
     async def give() -> None:
         nonlocal given
@@ -124,7 +124,7 @@ async def test_who_hands_over_waits_for_who_takes() -> None:
 
 async def test_a_budget_is_kept_by_waiting() -> None:
     loop = asyncio.get_running_loop()
-    budget, started, spent = Budget(1_000_000), loop.time(), 0
+    budget, started, spent = BandwidthLimiter(1_000_000), loop.time(), 0
     while loop.time() - started < 0.5:
         await budget.ready()
         budget.spend(50_000)
@@ -141,7 +141,7 @@ async def test_a_budget_is_kept_by_waiting() -> None:
 
 
 def test_a_meter_of_the_last_seconds() -> None:
-    meter = PaceMeter()
+    meter = ThroughputMeter()
     assert meter.per_s(0, 0.0) == 0.0
     for tenth in range(0, 100):
         meter.mark(tenth * 10, tenth / 10)

@@ -5,9 +5,9 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.client.batches.aborted import Aborted
-from ktui.adapters.client.batches.walk import walk
-from ktui.adapters.records.filters.filter import EVERYTHING, Filter
+from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
+from ktui.adapters.client.batches.walk import parse_batches
+from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.reading.scan import ScanJob, scan
 from ktui.adapters.records.record import Record, TimestampType
@@ -15,7 +15,7 @@ from tests.adapters.records.reading.made_batches import Made, batch, legacy, som
 
 
 class Wanted:
-    def __init__(self, wanted: Filter = EVERYTHING, looks: int = 0) -> None:
+    def __init__(self, wanted: Filter = MATCH_ALL, looks: int = 0) -> None:
         self.filter = wanted
         self.heard: list[bytes | None] = []
         self._looks = looks
@@ -27,8 +27,10 @@ class Wanted:
         self.heard.append(key)
 
 
-def job(data: bytes, *, first: int = 0, stop: int | None = None, aborted: Aborted | None = None) -> ScanJob:
-    return ScanJob("t", 3, data, walk(data, 0, len(data)), first, stop, aborted)
+def job(
+    data: bytes, *, first: int = 0, stop: int | None = None, aborted: AbortedTransactionFilter | None = None
+) -> ScanJob:
+    return ScanJob("t", 3, data, parse_batches(data, 0, len(data)), first, stop, aborted)
 
 
 def scanned(of: ScanJob, wanted: Wanted) -> tuple[int, list[Record], list[str]]:
@@ -70,7 +72,7 @@ def test_finds_what_a_slow_search_finds(text: str, codec: int) -> None:
         seen, found, damage = scanned(job(data, first=first, stop=stop), Wanted(wanted))
         assert not damage
         assert [record.offset for record in found] == slowly(records, wanted, first, stop)
-        assert seen == len(slowly(records, EVERYTHING, first, stop))
+        assert seen == len(slowly(records, MATCH_ALL, first, stop))
 
 
 def test_records_are_whole() -> None:
@@ -102,7 +104,7 @@ def test_control_batches_and_aborted_transactions() -> None:
         of(0, 7, transactional) + of(1, 8, transactional) + of(2, 7, control) + of(3, 7, transactional)
         + of(4, -1, 0) + of(5, 8, control) + of(6, 7, control) + of(7, 8, transactional)
     )  # fmt: skip
-    listed = Aborted(((7, 0), (8, 1)))
+    listed = AbortedTransactionFilter(((7, 0), (8, 1)))
     assert [r.offset for r in scanned(job(data, aborted=listed), Wanted())[1]] == [3, 4, 7]
     assert [r.offset for r in scanned(job(data), Wanted())[1]] == [0, 1, 3, 4, 7]
 
@@ -138,7 +140,7 @@ def test_a_filter_that_changes_is_in_force_at_once() -> None:
     wanted = Wanted(parse_filter("key=k9", 0))
     steps = scan(job(data), wanted)
     assert next(steps).matched == ()
-    wanted.filter = EVERYTHING
+    wanted.filter = MATCH_ALL
     assert [record.offset for one in steps for record in one.matched] == [1, 2, 3]
 
 

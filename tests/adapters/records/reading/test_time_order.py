@@ -13,11 +13,11 @@ import pytest
 
 from ktui.adapters.records.lazy_records import LazyRecords
 from ktui.adapters.records.reading import time_order
-from ktui.adapters.records.reading.handing_on import hand_on, left_out
-from ktui.adapters.records.reading.partition_cursor import SILENT_S, PartitionCursor
-from ktui.adapters.records.reading.record_buffer import Handover, Keeper
+from ktui.adapters.records.reading.handing_on import deliver_records, silent_partitions_message
+from ktui.adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, PartitionCursor
+from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
 from ktui.adapters.records.reading.run import TailContext
-from ktui.adapters.records.reading.time_order import TimeOrder
+from ktui.adapters.records.reading.time_order import TimestampMerger
 from ktui.adapters.records.record import Record, TimestampType
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
@@ -33,7 +33,7 @@ def found(partition: int, first: int, times: list[int], size: int = 0) -> LazyRe
     return LazyRecords("t", partition, TimestampType.CREATE, raws)
 
 
-def drained(order: TimeOrder, awaited: set[int]) -> list[Record]:
+def drained(order: TimestampMerger, awaited: set[int]) -> list[Record]:
     given: list[Record] = []
     while (more := order.next(awaited)) is not None:
         given += more
@@ -47,7 +47,7 @@ def test_by_time_and_in_the_order_of_each_partition(seed: int, monkeypatch: pyte
         [chance.randint(-1, 40) for _ in range(chance.randint(0, 30))] for _ in range(chance.randint(1, 5))
     ]
     monkeypatch.setattr(time_order, "_SEGMENT_RECORDS", chance.randint(1, 6))
-    order, given_on = TimeOrder(), []
+    order, given_on = TimestampMerger(), []
     left = dict.fromkeys(range(len(times)), 0)
     while left:
         partition = chance.choice(sorted(left))
@@ -71,7 +71,7 @@ def test_by_time_and_in_the_order_of_each_partition(seed: int, monkeypatch: pyte
 
 
 def test_a_partition_with_more_than_its_share_waits_for_the_others() -> None:
-    order = TimeOrder()
+    order = TimestampMerger()
     order.advance(0, 5)
     order.add(1, found(1, 0, [9] * 10, size=1 << 20))
     assert order.next({0, 1}) is None
@@ -81,14 +81,14 @@ def test_a_partition_with_more_than_its_share_waits_for_the_others() -> None:
     assert not order.has_full
 
 
-def tail_of(receiver: Keeper | Handover, partitions: int = 2) -> TailContext:
+def tail_of(receiver: RecordBuffer | RecordQueue, partitions: int = 2) -> TailContext:
     run = TailContext(TailSpec("t", EARLIEST), receiver)
     for partition in range(partitions):
         run.cursors[partition] = PartitionCursor(partition, leader=1, start=0, position=0, end=9)
     return run
 
 
-class ToldKeeper(Keeper):
+class ToldKeeper(RecordBuffer):
     """Says when it was given something."""
 
     def __init__(self) -> None:
@@ -103,25 +103,25 @@ class ToldKeeper(Keeper):
 async def test_a_silent_partition_is_named_and_left_out() -> None:
     keeper = ToldKeeper()
     run = tail_of(keeper)
-    handing_on = asyncio.create_task(hand_on(run))
+    handing_on = asyncio.create_task(deliver_records(run))
     run.order.add(0, found(0, 0, [7]))
     run.cursors[1].mark_waiting(asyncio.get_running_loop().time())
     run.found.set()
     await asyncio.sleep(0.01)
     assert keeper.shown == 0
-    run.cursors[1].silent_since = asyncio.get_running_loop().time() - SILENT_S - 0.1
+    run.cursors[1].silent_since = asyncio.get_running_loop().time() - SILENCE_TIMEOUT_S - 0.1
     run.found.set()
     await asyncio.wait_for(keeper.was_given.wait(), PATIENCE_S)
-    assert run.view().notes == (left_out([1]),)
+    assert run.view().notes == (silent_partitions_message([1]),)
     run.finish(StopReason.INTERRUPT, "")
     run.found.set()
     await asyncio.wait_for(handing_on, PATIENCE_S)
 
 
 async def test_who_takes_slowly_makes_no_partition_silent() -> None:
-    handover = Handover()
+    handover = RecordQueue()
     run = tail_of(handover)
-    handing_on = asyncio.create_task(hand_on(run))
+    handing_on = asyncio.create_task(deliver_records(run))
     for at in range(12):
         run.order.add(0, found(0, at, [at], size=1 << 20))
     run.order.advance(1, 11)
@@ -139,4 +139,6 @@ async def test_who_takes_slowly_makes_no_partition_silent() -> None:
 
 
 def test_many_silent_partitions_are_counted() -> None:
-    assert left_out(list(range(9))).startswith("Partitions 0, 1, 2, 3, 4, 5 and 3 more returned no data")
+    assert silent_partitions_message(list(range(9))).startswith(
+        "Partitions 0, 1, 2, 3, 4, 5 and 3 more returned no data"
+    )

@@ -8,14 +8,14 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.client.batches.compiled_reader import has_values_by_schema
+from ktui.adapters.client.batches.compiled_reader import has_schema_values
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.records.filters.filter_text import parse_filter
-from ktui.adapters.records.reading.record_buffer import Keeper
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.scan import scan
-from ktui.adapters.records.reading.start import fitting, registry_for
+from ktui.adapters.records.reading.start import make_filter_adapter, registry_for
 from ktui.adapters.records.tail_spec import TailSpec
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.decoding.test_decoder import avro, framed
@@ -41,8 +41,8 @@ def registry() -> Iterator[StubRegistry]:
 
 
 async def found(text: str, target: ConnectionConfig, values: list[bytes | None], codec: int) -> list[int]:
-    run = TailContext(TailSpec("t"), Keeper(1 << 20, None))
-    run.spec = TailSpec("t", filter=fitting(registry_for(target), run)(parse_filter(text, 0)))
+    run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
+    run.spec = TailSpec("t", filter=make_filter_adapter(registry_for(target), run)(parse_filter(text, 0)))
     data = b"".join(batch([Made(n, 1, b"k" * 200, value, [])], codec=codec) for n, value in enumerate(values))
     for step in scan(job(data), run):
         if step.missing is not None:
@@ -74,7 +74,7 @@ async def test_with_a_schema_in_a_file(tmp_path: Path, text: str) -> None:
 def test_batches_whose_values_have_a_schema() -> None:
     def has(value: bytes | None, key: bytes | None = None, header: str = "a") -> bool:
         data = batch([Made(300, 1, key, value, [(header, b"x")])])
-        return has_values_by_schema(data, job(data).batches[0], None)
+        return has_schema_values(data, job(data).batches[0], None)
 
     assert has(framed(1, b"x"))
     assert has(framed(1, b"x"), b"k" * 300)

@@ -11,11 +11,11 @@ import pytest
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.lazy_records import LazyRecords
-from ktui.adapters.records.reading.handing_on import hand_on
+from ktui.adapters.records.reading.handing_on import deliver_records
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
-from ktui.adapters.records.reading.record_buffer import Keeper
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
 from ktui.adapters.records.reading.run import TailContext
-from ktui.adapters.records.reading.start import fitting
+from ktui.adapters.records.reading.start import make_filter_adapter
 from ktui.adapters.records.record import TimestampType
 from ktui.adapters.records.search.context import SearchContext
 from ktui.adapters.records.tail_spec import TailSpec
@@ -25,7 +25,7 @@ from tests.support.records import record
 
 
 def search(**more: Any) -> SearchContext:
-    run = SearchContext(TailSpec("*", follows=False, **more), Keeper(1 << 20, None))
+    run = SearchContext(TailSpec("*", follows=False, **more), RecordBuffer(1 << 20, None))
     run.add(("a", "b", "c"))
     return run
 
@@ -59,7 +59,7 @@ async def stop(run: SearchContext, handing_on: asyncio.Task[None]) -> None:
 async def test_records_wait_for_slower_topics_and_are_kept_when_it_is_stopped() -> None:
     run = search()
     a, b, c = run.topics.values()
-    handing_on = asyncio.create_task(hand_on(run, (a, b, c)))
+    handing_on = asyncio.create_task(deliver_records(run, (a, b, c)))
     read(a, [10, 70], to=100)
     read(b, [5, 90], to=100)
     assert await shown(run) == [], "c has not begun, and may have older ones"
@@ -76,7 +76,7 @@ async def test_records_wait_for_slower_topics_and_are_kept_when_it_is_stopped() 
 async def test_a_topic_that_fails_holds_up_no_other_and_is_no_gap() -> None:
     run = search()
     a, b, c = run.topics.values()
-    handing_on = asyncio.create_task(hand_on(run, (a, b, c)))
+    handing_on = asyncio.create_task(deliver_records(run, (a, b, c)))
     a.fail(AdapterError("It needs Read."))
     read(b, [5], to=100)
     read(c, [], to=100)
@@ -104,7 +104,7 @@ async def test_a_topic_whose_records_could_not_be_decoded_is_no_gap(text: str) -
     a, b, _ = run.topics.values()
     for topic, data in ((a, b"\0\0\0\0\7\6c42"), (b, b"plain text")):
         read(topic, [], to=100)
-        assert not fitting(None, topic)(parse_filter(text, 0)).holds(record(key=data, value=data))
+        assert not make_filter_adapter(None, topic)(parse_filter(text, 0)).holds(record(key=data, value=data))
     assert run.view().topics_without_matches == ("b",)
 
 
@@ -112,7 +112,7 @@ async def test_the_maximum_counts_for_all_topics_together() -> None:
     run = search(max_records=2)
     for topic, times in zip(run.topics.values(), ([1, 8], [2], [9]), strict=True):
         read(topic, times, to=100)
-    await asyncio.wait_for(hand_on(run, tuple(run.topics.values())), PATIENCE_S)
+    await asyncio.wait_for(deliver_records(run, tuple(run.topics.values())), PATIENCE_S)
     assert await shown(run) == ["a1", "b2"]
     assert (run.stopped, run.view().topics_without_matches) == (StopReason.MAX, ())
 

@@ -8,9 +8,9 @@ from collections import defaultdict
 import pytest
 
 from ktui.adapters.records.filters.filter_text import parse_filter
-from ktui.adapters.records.partitioning.partitioners import partition_of
+from ktui.adapters.records.partitioning.partitioners import partition_for_key
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.search.start import searched
+from ktui.adapters.records.search.start import open_search
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Earliest, Latest, Start
 from ktui.adapters.records.tail_view import TailSnapshot
@@ -19,14 +19,14 @@ from tests.support.virtual_time import run_virtual
 
 KEY = b"c43"
 PARTITIONS = 4
-EXPECTED = partition_of("murmur2", KEY, PARTITIONS)
+EXPECTED = partition_for_key("murmur2", KEY, PARTITIONS)
 OTHER = (EXPECTED + 1) % PARTITIONS
 
 
 def fill(cluster: LogCluster, topic: str, prefix: bytes) -> None:
     by_partition = defaultdict(list)
     for key in (b"%s%d" % (prefix, number) for number in range(600)):
-        by_partition[partition_of("murmur2", key, PARTITIONS)].append((key, b"x"))
+        by_partition[partition_for_key("murmur2", key, PARTITIONS)].append((key, b"x"))
     for partition, records in by_partition.items():
         cluster.topics[topic][partition].append(records)
 
@@ -53,7 +53,7 @@ def search(
     async def run() -> tuple[list[bytes | None], TailSnapshot]:
         spec = TailSpec("orders,payments", start or Earliest(), parse_filter("key=c43", 0), follows=follows)
         found: list[Record] = []
-        async with searched(cluster, spec) as (running, records):
+        async with open_search(cluster, spec) as (running, records):
             asyncio.get_running_loop().call_later(3, records.close)
             async for some in records:
                 found += some

@@ -3,19 +3,19 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.records.search.topics import MOST_TOPICS, is_several, topics_of
+from ktui.adapters.records.search.topics import MAX_SEARCH_TOPICS, is_multi_topic, match_topics
 
 KNOWN = ("payments", "orders.eu", "orders", "_schemas", "__consumer_offsets")
 
 
 def test_names_and_patterns_in_their_order_and_each_once() -> None:
-    assert topics_of("payments, order*,orders,", KNOWN) == ["payments", "orders", "orders.eu"]
-    assert [is_several(text) for text in ("orders.eu", "a,b", "a*", "a?")] == [False, True, True, True]
+    assert match_topics("payments, order*,orders,", KNOWN) == ["payments", "orders", "orders.eu"]
+    assert [is_multi_topic(text) for text in ("orders.eu", "a,b", "a*", "a?")] == [False, True, True, True]
 
 
 def test_internal_topics_are_searched_only_when_they_are_asked_for() -> None:
-    assert topics_of("*", KNOWN) == ["orders", "orders.eu", "payments"]
-    assert topics_of("__*", KNOWN) == ["__consumer_offsets"]
+    assert match_topics("*", KNOWN) == ["orders", "orders.eu", "payments"]
+    assert match_topics("__*", KNOWN) == ["__consumer_offsets"]
 
 
 @pytest.mark.parametrize(
@@ -28,9 +28,9 @@ def test_internal_topics_are_searched_only_when_they_are_asked_for() -> None:
 )
 def test_a_slip_is_not_taken_for_a_gap(text: str, said: str) -> None:
     with pytest.raises(ConfigError, match=said):
-        topics_of(text, KNOWN)
+        match_topics(text, KNOWN)
 
 
 def test_too_many_are_refused() -> None:
     with pytest.raises(ConfigError, match="501 topics, but ktui can search at most 500"):
-        topics_of("*", map(str, range(MOST_TOPICS + 1)))
+        match_topics("*", map(str, range(MAX_SEARCH_TOPICS + 1)))

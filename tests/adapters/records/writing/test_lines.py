@@ -5,19 +5,19 @@ import json
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.records.writing.lines import JsonLines, TextLines, parse_header
+from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser, parse_header
 from ktui.adapters.records.writing.new_records import NewRecord
 
 
 def test_a_line_is_a_value_byte_for_byte() -> None:
-    assert TextLines().parse_line(b" \xff\x00 caf\xc3\xa9 ", 3) == NewRecord(
+    assert TextLineParser().parse_line(b" \xff\x00 caf\xc3\xa9 ", 3) == NewRecord(
         b" \xff\x00 caf\xc3\xa9 ", number=3
     )
-    assert TextLines().parse_line(b"", 1) == NewRecord(b"")
+    assert TextLineParser().parse_line(b"", 1) == NewRecord(b"")
 
 
 def test_the_first_separator_ends_the_key() -> None:
-    lines = TextLines(separator=b"::", headers=(("a", b"1"),), partition=4)
+    lines = TextLineParser(separator=b"::", headers=(("a", b"1"),), partition=4)
     assert lines.parse_line(b"k::v::w", 7) == NewRecord(b"v::w", b"k", (("a", b"1"),), 4, number=7)
     assert lines.parse_line(b"::v", 1) == NewRecord(b"v", b"", (("a", b"1"),), 4)
     with pytest.raises(ConfigError, match="line 8: the key separator '::' is missing"):
@@ -25,45 +25,45 @@ def test_the_first_separator_ends_the_key() -> None:
 
 
 def test_what_windows_adds_to_lines_is_no_part_of_a_record() -> None:
-    lines = TextLines(separator=b":")
+    lines = TextLineParser(separator=b":")
     assert lines.parse_line(b"\xef\xbb\xbfc1:42\r", 1) == NewRecord(b"42", b"c1")
     assert lines.parse_line(b"\xef\xbb\xbfc1:4\r2", 2) == NewRecord(b"4\r2", b"\xef\xbb\xbfc1", number=2)
-    kept = TextLines(separator=b":", keeps_bytes=True)
+    kept = TextLineParser(separator=b":", keeps_bytes=True)
     assert kept.parse_line(b"\xef\xbb\xbfc1:42\r", 1) == NewRecord(b"42\r", b"\xef\xbb\xbfc1")
-    assert JsonLines().parse_line(b"\xef\xbb\xbf" + written() + b"\r", 1) == NewRecord(b"v", b"k")
+    assert JsonLineParser().parse_line(b"\xef\xbb\xbf" + written() + b"\r", 1) == NewRecord(b"v", b"k")
 
 
 def test_lines_of_a_mac_are_not_written_as_one_record() -> None:
     with pytest.raises(
         ConfigError, match=r"Mac spreadsheets use as line endings\. .* `tr '\\r' '\\n'`, or use"
     ):
-        TextLines().parse_line(b"a;1\rb;2\rc;3\r", 1)
-    assert TextLines(keeps_bytes=True).parse_line(b"a\rb", 1) == NewRecord(b"a\rb")
+        TextLineParser().parse_line(b"a;1\rb;2\rc;3\r", 1)
+    assert TextLineParser(keeps_bytes=True).parse_line(b"a\rb", 1) == NewRecord(b"a\rb")
 
 
 def test_a_blank_line_has_no_key_to_miss() -> None:
-    assert TextLines(separator=b":").parse_line(b"\r", 3) is None
-    assert TextLines(separator=b":").parse_line(b"  ", 3) is None
-    assert TextLines(separator=b"\t").parse_line(b"\t", 3) == NewRecord(b"", b"", number=3)
-    assert TextLines().parse_line(b"\r", 3) == NewRecord(b"", number=3)
+    assert TextLineParser(separator=b":").parse_line(b"\r", 3) is None
+    assert TextLineParser(separator=b":").parse_line(b"  ", 3) is None
+    assert TextLineParser(separator=b"\t").parse_line(b"\t", 3) == NewRecord(b"", b"", number=3)
+    assert TextLineParser().parse_line(b"\r", 3) == NewRecord(b"", number=3)
 
 
 @pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-16-be"])
 def test_utf_16_is_refused_at_the_first_line(encoding: str) -> None:
     line = "c1:42\r\n".encode(encoding).split(b"\n")[0]
-    for lines in (TextLines(), TextLines(separator=b":"), JsonLines()):
+    for lines in (TextLineParser(), TextLineParser(separator=b":"), JsonLineParser()):
         with pytest.raises(
             ConfigError, match=r"the input is UTF-16\. Save it as UTF-8, for example with `iconv"
         ):
             lines.parse_line(line, 1)
-    assert TextLines(keeps_bytes=True).parse_line(line, 1) == NewRecord(line)
+    assert TextLineParser(keeps_bytes=True).parse_line(line, 1) == NewRecord(line)
 
 
 def test_a_line_of_json_may_be_many_times_as_long_as_its_record() -> None:
     many = {"value": [{"a_long_name": number} for number in range(100_000)]}
     line = written(decoded=many)
-    assert len(line) < JsonLines().max_line_bytes(200_000)
-    assert JsonLines().parse_line(line, 1) == NewRecord(b"v", b"k")
+    assert len(line) < JsonLineParser().max_line_bytes(200_000)
+    assert JsonLineParser().parse_line(line, 1) == NewRecord(b"v", b"k")
 
 
 def written(**fields: object) -> bytes:
@@ -76,7 +76,7 @@ def written(**fields: object) -> bytes:
 
 
 def test_json_keeps_null_empty_and_bytes_apart() -> None:
-    read = JsonLines().parse_line
+    read = JsonLineParser().parse_line
     assert read(written(), 1) == NewRecord(b"v", b"k")
     assert read(written(key=None, value=None), 1) == NewRecord(None, None)
     assert read(written(key="", value=""), 1) == NewRecord(b"", b"")
@@ -89,23 +89,23 @@ def test_json_keeps_null_empty_and_bytes_apart() -> None:
 
 
 def test_partition_and_timestamp_are_kept_when_asked() -> None:
-    lines = JsonLines(keeps_partition=True, keeps_timestamp=True)
+    lines = JsonLineParser(keeps_partition=True, keeps_timestamp=True)
     assert lines.parse_line(written(), 1) == NewRecord(b"v", b"k", (), 3, 1_700_000_000_123)
     assert lines.parse_line(written(timestamp=-1), 1) == NewRecord(b"v", b"k", (), 3, None)
-    assert JsonLines(partition=0, keeps_partition=True).parse_line(written(), 1) == NewRecord(
+    assert JsonLineParser(partition=0, keeps_partition=True).parse_line(written(), 1) == NewRecord(
         b"v", b"k", (), 0
     )
 
 
 def test_what_is_given_takes_the_place_of_what_is_read() -> None:
-    lines = JsonLines(key=b"mine", headers=(("by", b"me"),))
+    lines = JsonLineParser(key=b"mine", headers=(("by", b"me"),))
     assert lines.parse_line(written(headers=[["a", "1"]]), 1) == NewRecord(
         b"v", b"mine", (("a", b"1"), ("by", b"me"))
     )
 
 
 def test_blank_lines_are_passed_over() -> None:
-    assert JsonLines().parse_line(b"  \r", 1) is None
+    assert JsonLineParser().parse_line(b"  \r", 1) is None
 
 
 @pytest.mark.parametrize(
@@ -139,7 +139,7 @@ def test_blank_lines_are_passed_over() -> None:
 )
 def test_says_which_line_is_wrong_and_why(line: bytes, why: str) -> None:
     with pytest.raises(ConfigError, match=f"line 5: .*{why}"):
-        JsonLines(keeps_partition=True, keeps_timestamp=True).parse_line(line, 5)
+        JsonLineParser(keeps_partition=True, keeps_timestamp=True).parse_line(line, 5)
 
 
 def test_headers_of_the_command_line() -> None:

@@ -6,7 +6,7 @@ import pytest
 from aiokafka.producer.message_accumulator import BatchBuilder
 
 from ktui.adapters.records.writing.new_records import NewRecord
-from ktui.adapters.records.writing.record_sizes import RecordTooLarge, batch_size, limit_of
+from ktui.adapters.records.writing.record_sizes import RecordTooLargeError, batch_size, record_size_limit
 
 
 @pytest.mark.parametrize("length", [0, 1, 62, 63, 64, 8_180, 8_191, 8_192, 1_048_576])
@@ -22,22 +22,26 @@ def test_a_record_has_the_size_of_the_batch_that_is_sent(length: int) -> None:
 
 
 def test_the_limit_is_the_last_size_that_is_taken() -> None:
-    limit = limit_of("orders", 1_000, otherwise=5)
+    limit = record_size_limit("orders", 1_000, otherwise=5)
     limit.check(NewRecord(os.urandom(930), number=7))
-    with pytest.raises(RecordTooLarge) as caught:
+    with pytest.raises(RecordTooLargeError) as caught:
         limit.check(NewRecord(os.urandom(931), number=7))
     assert str(caught.value) == (
         "line 7: a record of 1,001 bytes is too large, even when compressed: "
         "orders accepts at most 1,000 bytes (max.message.bytes)"
     )
-    with pytest.raises(RecordTooLarge, match=r"^a record of"):
+    with pytest.raises(RecordTooLargeError, match=r"^a record of"):
         limit.check(NewRecord(os.urandom(931), number=0))
-    with pytest.raises(RecordTooLarge, match=r"99 bytes \(--max-record-size\), because ktui could not read"):
-        limit_of("orders", None, otherwise=99).check(NewRecord(b"", headers=(("a", os.urandom(40)),)))
+    with pytest.raises(
+        RecordTooLargeError, match=r"99 bytes \(--max-record-size\), because ktui could not read"
+    ):
+        record_size_limit("orders", None, otherwise=99).check(
+            NewRecord(b"", headers=(("a", os.urandom(40)),))
+        )
 
 
 def test_the_limit_applies_after_compression_up_to_the_size_that_ktui_can_read_back() -> None:
-    limit = limit_of("orders", 1 << 20, otherwise=5)
+    limit = record_size_limit("orders", 1 << 20, otherwise=5)
     limit.check(NewRecord(b"v" * (2 << 20)))
-    with pytest.raises(RecordTooLarge, match="bytes is too large: orders accepts"):
+    with pytest.raises(RecordTooLargeError, match="bytes is too large: orders accepts"):
         limit.check(NewRecord(bytes(limit.uncompressed_bytes)))

@@ -17,8 +17,8 @@ import pytest
 from ktui.adapters.sandbox import locked_jars
 from ktui.adapters.sandbox.artifacts import downloads as jars
 from ktui.adapters.sandbox.connect.worker_properties import RELEASE as CONNECT_RELEASE
-from ktui.adapters.sandbox.errors import ExtraMissing, SandboxError
-from ktui.adapters.sandbox.locked_jars import LockedJar, release_of
+from ktui.adapters.sandbox.errors import MissingExtraError, SandboxError
+from ktui.adapters.sandbox.locked_jars import LockedJar, release_name
 from ktui.adapters.sandbox.locked_jars import locked_jars as jars_of
 from ktui.adapters.sandbox.releases import VERSIONS
 
@@ -99,7 +99,7 @@ def test_fetched_once_checked_and_found_without_the_network(repository: Reposito
     assert len(repository.asked_for_jars) == 3
     assert said[0] == "downloading kafka: 3 jars"
     assert said[-1].startswith("kafka is downloaded and verified")
-    assert not [path for path in jars.cache_folder().iterdir() if path.name.startswith(".incoming")]
+    assert not [path for path in jars.jar_cache_dir().iterdir() if path.name.startswith(".incoming")]
     repository.content.clear()
     assert jars.class_path("kafka", said.append) == paths
 
@@ -118,7 +118,7 @@ def test_what_is_not_in_the_lock_file_never_reaches_the_cache(repository: Reposi
     repository.content["b"] = b"something else"
     with pytest.raises(SandboxError, match=r"cannot download org\.example:b:1\.0: .*checksum does not match"):
         jars.class_path("kafka", lambda _: None)
-    assert not (jars.cache_folder() / JARS[1].path).exists()
+    assert not (jars.jar_cache_dir() / JARS[1].path).exists()
 
 
 @pytest.mark.usefixtures("settings")
@@ -157,13 +157,13 @@ def test_two_processes_at_once_fetch_once(
 @pytest.mark.usefixtures("settings")
 def test_without_the_extra_it_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "jgo.config", None)
-    with pytest.raises(ExtraMissing, match="pipx inject kafka-ktui jgo"):
+    with pytest.raises(MissingExtraError, match="pipx inject kafka-ktui jgo"):
         jars.class_path("kafka", lambda _: None)
 
 
 @pytest.mark.parametrize("version", VERSIONS)
 def test_the_lock_files_name_whole_releases(version: str) -> None:
-    found = jars_of(release_of(version))
+    found = jars_of(release_name(version))
     assert f"org.apache.kafka:kafka_2.13:{version}" in {jar.coordinate for jar in found}
     assert all(len(jar.sha256) == 64 for jar in found)
     assert len({jar.path for jar in found}) == len(found) >= 35
@@ -172,7 +172,7 @@ def test_the_lock_files_name_whole_releases(version: str) -> None:
 
 def test_there_is_a_lock_file_for_each_version_and_no_other() -> None:
     there = {path.name for path in (Path(locked_jars.__file__).parent / "locks").iterdir()}
-    releases = {CONNECT_RELEASE, *map(release_of, VERSIONS)}
+    releases = {CONNECT_RELEASE, *map(release_name, VERSIONS)}
     assert there == {f"{release}.lock.toml" for release in releases}
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.sandbox.artifacts.java import find_java
-from ktui.adapters.sandbox.errors import ExtraMissing
+from ktui.adapters.sandbox.errors import MissingExtraError
 
 
 def fake_java(folder: Path, version: str) -> Path:
@@ -44,7 +44,7 @@ def test_an_old_one_is_passed_over(tmp_path: Path, monkeypatch: pytest.MonkeyPat
 
 def test_without_any_the_extra_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("JAVA_HOME", str(tmp_path / "gone"))
-    with pytest.raises(ExtraMissing, match="pipx inject kafka-ktui jgo"):
+    with pytest.raises(MissingExtraError, match="pipx inject kafka-ktui jgo"):
         find_java()
 
 

@@ -22,13 +22,13 @@ def sandbox_folder(parent: Path, name: str) -> Path:
 def test_ports_lie_below_those_of_outgoing_connections(tmp_path: Path) -> None:
     chosen = ports.claim_ports(sandbox_folder(tmp_path, "a"), 6)
     assert len(set(chosen)) == 6
-    assert all(ports.FIRST <= port <= ports.LAST for port in chosen)
+    assert all(ports.FIRST_PORT <= port <= ports.LAST_PORT for port in chosen)
 
 
 def test_two_sandboxes_share_no_port_also_while_neither_listens(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(ports, "LAST", ports.FIRST + ports._MIN_RANGE_SIZE)
+    monkeypatch.setattr(ports, "LAST_PORT", ports.FIRST_PORT + ports._MIN_RANGE_SIZE)
     a, b = sandbox_folder(tmp_path, "a"), sandbox_folder(tmp_path, "b")
     of_a, of_b = ports.claim_ports(a, 80), ports.claim_ports(b, 80)
     assert not set(of_a) & set(of_b)
@@ -48,8 +48,8 @@ def test_a_port_that_somebody_listens_on_is_left_out(tmp_path: Path, monkeypatch
     with socket.socket() as other:
         other.bind(("127.0.0.1", 0))
         taken = other.getsockname()[1]
-        monkeypatch.setattr(ports, "FIRST", taken)
-        monkeypatch.setattr(ports, "LAST", taken)
+        monkeypatch.setattr(ports, "FIRST_PORT", taken)
+        monkeypatch.setattr(ports, "LAST_PORT", taken)
         monkeypatch.setattr(ports, "_EPHEMERAL_RANGE_FILE", tmp_path / "nothing")
         with pytest.raises(SandboxError, match="cannot find 1 free ports"):
             ports.claim_ports(tmp_path, 1)

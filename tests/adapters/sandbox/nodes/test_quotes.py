@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from ktui.adapters.sandbox.nodes.quotes import quote, size_of, written
+from ktui.adapters.sandbox.nodes.quotes import error_excerpt, log_size, read_log_tail
 
 LOG = """\
 INFO starting
@@ -19,7 +19,7 @@ INFO shutting down
 def test_errors_are_quoted_without_their_stacks(tmp_path: Path) -> None:
     log = tmp_path / "broker-1.log"
     log.write_text(LOG)
-    lines = quote(log).splitlines()
+    lines = error_excerpt(log).splitlines()
     assert [line.strip() for line in lines if line] == [
         "ERROR Exiting Kafka due to fatal exception",
         "org.apache.kafka.common.config.ConfigException: Invalid value x",
@@ -30,20 +30,20 @@ def test_errors_are_quoted_without_their_stacks(tmp_path: Path) -> None:
 def test_without_errors_the_end_is_quoted(tmp_path: Path) -> None:
     log = tmp_path / "log"
     log.write_text("".join(f"line {number}\n" for number in range(50)))
-    assert "line 49" in quote(log)
-    assert "line 39" not in quote(log)
+    assert "line 49" in error_excerpt(log)
+    assert "line 39" not in error_excerpt(log)
 
 
 def test_what_an_earlier_start_wrote_is_left_out(tmp_path: Path) -> None:
     log = tmp_path / "log"
     log.write_text("ERROR of yesterday\n")
-    since = size_of(log)
+    since = log_size(log)
     with log.open("a") as file:
         file.write("ERROR of today\n")
-    assert "yesterday" not in quote(log, since)
-    assert written(log, since) == "ERROR of today\n"
+    assert "yesterday" not in error_excerpt(log, since)
+    assert read_log_tail(log, since) == "ERROR of today\n"
 
 
 def test_no_log_is_no_text(tmp_path: Path) -> None:
-    assert written(tmp_path / "none") == ""
-    assert size_of(tmp_path / "none") == 0
+    assert read_log_tail(tmp_path / "none") == ""
+    assert log_size(tmp_path / "none") == 0

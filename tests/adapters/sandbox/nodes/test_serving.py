@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui.adapters.sandbox.nodes.serving import accepts, brokers_known_to, zookeeper_serves
+from ktui.adapters.sandbox.nodes.serving import brokers_known_to, is_listening, is_zookeeper_ready
 
 
 @contextlib.contextmanager
@@ -65,13 +65,13 @@ def test_no_controller_or_no_broker_is_nobody(answer: bytes) -> None:
 )
 def test_zookeeper_serves_when_it_has_a_mode(answer: bytes, serves: bool) -> None:
     with server(answer) as port:
-        assert zookeeper_serves(port) is serves
+        assert is_zookeeper_ready(port) is serves
 
 
 def test_nobody_there() -> None:
     with socket.socket() as bound:
         bound.bind(("127.0.0.1", 0))
         port = bound.getsockname()[1]
-        assert not accepts(port)
+        assert not is_listening(port)
         assert brokers_known_to(port) == frozenset()
-        assert not zookeeper_serves(port)
+        assert not is_zookeeper_ready(port)

@@ -15,14 +15,14 @@ ACCEPTED = bytes(9) + b"\x02" + b"\x04ann" + b"\x00\x00" + b"\x00\x00" + b"\x00"
 
 def test_a_request_that_times_out_is_repeated(monkeypatch):
     ask = Mock(side_effect=[TimeoutError, ACCEPTED, ACCEPTED])
-    monkeypatch.setattr(scram, "ask", ask)
-    scram.make_users([1], {"ann": "secret"})
+    monkeypatch.setattr(scram, "send_frame", ask)
+    scram.create_scram_users([1], {"ann": "secret"})
     first, repeated, other_mechanism = ask.call_args_list
     assert first == repeated != other_mechanism
 
 
 def test_it_gives_up_if_no_broker_ever_responds(monkeypatch):
-    monkeypatch.setattr(scram, "ask", Mock(side_effect=TimeoutError))
+    monkeypatch.setattr(scram, "send_frame", Mock(side_effect=TimeoutError))
     monkeypatch.setattr(scram, "_RETRY_TIMEOUT_S", 0.01)
     with pytest.raises(SandboxError, match="no broker accepted the passwords"):
-        scram.make_users([1], {"ann": "secret"})
+        scram.create_scram_users([1], {"ann": "secret"})

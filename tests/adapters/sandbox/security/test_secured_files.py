@@ -9,23 +9,27 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication.certificate_times import lifetime_of_identity
+from ktui.adapters.authentication.certificate_times import client_certificate_validity
 from ktui.adapters.authentication.client_properties import read_security
 from ktui.adapters.authentication.security import OAuthLogin, PasswordLogin, TlsSettings
-from ktui.adapters.authentication.tls import context_of
+from ktui.adapters.authentication.tls import create_ssl_context
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.layout import new_state, ports_needed
 from ktui.adapters.sandbox.listeners import ADMIN, FOLDER, GUEST, LISTENERS
 from ktui.adapters.sandbox.properties import server_properties
 from ktui.adapters.sandbox.security import authority
-from ktui.adapters.sandbox.security.secured_files import passwords_of, prepare, ways_of
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec, Security
+from ktui.adapters.sandbox.security.secured_files import (
+    connection_methods,
+    ensure_security_files,
+    read_passwords,
+)
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
 from ktui.adapters.sandbox.state import SandboxState, load_state, save_state
 
 
-def state_of(folder: Path, mode: Mode = Mode.KRAFT) -> SandboxState:
-    spec = SandboxSpec(mode, folder, brokers=2, controllers=1, security=Security.ALL)
+def state_of(folder: Path, mode: SandboxMode = SandboxMode.KRAFT) -> SandboxState:
+    spec = SandboxSpec(mode, folder, brokers=2, controllers=1, security=SandboxSecurity.ALL)
     return new_state(spec, range(20_000, 20_000 + ports_needed(spec)))
 
 
@@ -33,15 +37,15 @@ def state_of(folder: Path, mode: Mode = Mode.KRAFT) -> SandboxState:
 def prepared(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, SandboxState]:
     folder = tmp_path_factory.mktemp("secured")
     state = state_of(folder)
-    prepare(folder, state)
+    ensure_security_files(folder, state)
     return folder, state
 
 
 def test_each_way_is_a_file_that_clients_read(prepared: tuple[Path, SandboxState]) -> None:
     folder, state = prepared
-    ways = {way.name: way for way in ways_of(folder, state)}
+    ways = {way.name: way for way in connection_methods(folder, state)}
     logins = {name: read_security(way.command_config).login for name, way in ways.items()}
-    passwords = passwords_of(folder, state)
+    passwords = read_passwords(folder, state)
     assert logins["tls"] is logins["mtls"] is None
     assert isinstance(logins["oauthbearer"], OAuthLogin)
     for name, user in (
@@ -68,8 +72,8 @@ def test_its_certificates_are_good_for_as_long_as_they_should_be(prepared: tuple
         ("client-expired", -2),
     ):
         identity = TlsSettings(identity=Secret((folder / FOLDER / f"{name}.pem").read_text()))
-        context_of(identity)
-        life = lifetime_of_identity(identity)
+        create_ssl_context(identity)
+        life = client_certificate_validity(identity)
         assert life is not None
         assert abs((life.ends - now) / 86_400 - days) < 0.1, name
 
@@ -85,25 +89,29 @@ def test_nobody_else_may_read_it(prepared: tuple[Path, SandboxState]) -> None:
 
 def test_it_is_made_once(prepared: tuple[Path, SandboxState]) -> None:
     folder, state = prepared
-    before = passwords_of(folder, state)
-    prepare(folder, state)
-    assert passwords_of(folder, state) == before
+    before = read_passwords(folder, state)
+    ensure_security_files(folder, state)
+    assert read_passwords(folder, state) == before
 
 
 def test_a_sandbox_without_security_keeps_nothing(tmp_path: Path) -> None:
-    plain = replace(state_of(tmp_path), security=Security.PLAINTEXT)
-    prepare(tmp_path, plain)
-    assert (list(tmp_path.iterdir()), ways_of(tmp_path, plain), passwords_of(tmp_path, plain)) == ([], (), {})
+    plain = replace(state_of(tmp_path), security=SandboxSecurity.PLAINTEXT)
+    ensure_security_files(tmp_path, plain)
+    assert (
+        list(tmp_path.iterdir()),
+        connection_methods(tmp_path, plain),
+        read_passwords(tmp_path, plain),
+    ) == ([], (), {})
 
 
-@pytest.mark.parametrize("mode", list(Mode))
-def test_brokers_listen_for_each_way(mode: Mode, tmp_path: Path) -> None:
+@pytest.mark.parametrize("mode", list(SandboxMode))
+def test_brokers_listen_for_each_way(mode: SandboxMode, tmp_path: Path) -> None:
     state = state_of(tmp_path, mode)
     save_state(tmp_path, state)
     assert load_state(tmp_path) == state
     text = server_properties(tmp_path, state, state.nodes[1], {ADMIN: "a", GUEST: "g"})
     settings = dict(line.split("=", 1) for line in text.splitlines())
-    names = ["PLAINTEXT", *(each.name for each in LISTENERS[Security.ALL])]
+    names = ["PLAINTEXT", *(each.name for each in LISTENERS[SandboxSecurity.ALL])]
     assert re.findall(r"(\w+)://127.0.0.1:(\d+)", settings["listeners"]) == [
         (name, str(20_009 + at)) for at, name in enumerate(names)
     ]
@@ -114,4 +122,4 @@ def test_brokers_listen_for_each_way(mode: Mode, tmp_path: Path) -> None:
 def test_without_openssl_it_says_so(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(authority.shutil, "which", lambda name: None)
     with pytest.raises(SandboxError, match="openssl is required to create certificates"):
-        prepare(tmp_path, state_of(tmp_path))
+        ensure_security_files(tmp_path, state_of(tmp_path))

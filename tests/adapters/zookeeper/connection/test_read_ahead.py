@@ -4,13 +4,13 @@ import socket
 
 import pytest
 
-from ktui.adapters.zookeeper.connection.read_ahead import FRAMES_AT_ONCE, ReadAhead, Readiness
+from ktui.adapters.zookeeper.connection.read_ahead import MAX_FRAMES_PER_POLL, BufferedSocket, SocketSelector
 
 
 def test_small_reads_come_from_one_piece() -> None:
     ours, theirs = socket.socketpair()
     with theirs:
-        ahead = ReadAhead(ours)
+        ahead = BufferedSocket(ours)
         ahead.setblocking(False)
         theirs.sendall(b"0123456789")
         assert ahead.recv(4) == b"0123"
@@ -30,7 +30,7 @@ def test_small_frames_are_taken_together_but_others_get_their_turn() -> None:
     ours, theirs = socket.socketpair()
     waiting, asks = socket.socketpair()
     with theirs, waiting, asks:
-        ahead, readiness = ReadAhead(ours), Readiness()
+        ahead, readiness = BufferedSocket(ours), SocketSelector()
         frame = b"\0\0\0\x03abc"
         theirs.sendall(100 * frame + frame[:5])
         asks.send(b"x")
@@ -41,7 +41,7 @@ def test_small_frames_are_taken_together_but_others_get_their_turn() -> None:
             if waiting in readable:
                 turns.append(number)
             assert ahead.recv(4) + ahead.recv(3) == frame
-        assert turns == [0, FRAMES_AT_ONCE + 1]
+        assert turns == [0, MAX_FRAMES_PER_POLL + 1]
         assert ahead.pending() == 5
         assert readiness.select([ahead, waiting], [], 1) == ([ahead, waiting], [])
         ahead.close()

@@ -9,15 +9,15 @@ import pytest
 from kazoo.protocol.serialization import Create, Delete, SetData
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AuthorizationError, ConnectFailed, ConnectStep, NoResponseError
+from ktui.adapters.common.errors import AuthorizationError, ConnectError, ConnectStep, NoResponseError
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.zookeeper.cluster_lookup import look_up
+from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
 from ktui.adapters.zookeeper.connection import session as session_module
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.port import SessionState
-from ktui.adapters.zookeeper.connection.reads import Reads
+from ktui.adapters.zookeeper.connection.reads import ZNodeReader
 from ktui.adapters.zookeeper.connection.session import KazooSession
-from ktui.adapters.zookeeper.connection.wire import MULTI_READ, NO_AUTH, NO_NODE, nodes_of
+from ktui.adapters.zookeeper.connection.wire import MULTI_READ, NO_AUTH, NO_NODE, decode_nodes
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from tests.adapters.zookeeper.server import FakeServer
 from tests.adapters.zookeeper.tree import Tree
@@ -87,7 +87,7 @@ async def test_acls_are_refusals(server: FakeServer, opened: Opened) -> None:
     session = await connected(opened())
     with pytest.raises(AuthorizationError, match="/config/brokers is hidden by a ZooKeeper ACL"):
         await session.get("/config/brokers")
-    nodes = nodes_of(await session.read_many(["/config/brokers", "/controller_epoch"]))
+    nodes = decode_nodes(await session.read_many(["/config/brokers", "/controller_epoch"]))
     assert [node.error for node in nodes] == [NO_AUTH, 0]
 
 
@@ -110,7 +110,7 @@ async def test_many_nodes_are_read_the_way_the_server_knows(
     async with asyncio.timeout(PATIENCE_S):
         while True:
             try:
-                nodes = nodes_of(await session.read_many(asked))
+                nodes = decode_nodes(await session.read_many(asked))
                 break
             except NoResponseError:
                 await asyncio.sleep(0.01)  # the server that said 3.9.2 ended the session
@@ -183,7 +183,7 @@ async def test_below_a_chroot(server: FakeServer, opened: Opened, changes: list[
     node = await session.get("/controller_epoch", watch=True)
     assert node is not None
     assert node.data == b"5"
-    assert nodes_of(await session.read_many(["/controller_epoch"]))[0].data == b"5"
+    assert decode_nodes(await session.read_many(["/controller_epoch"]))[0].data == b"5"
     server.tree.put("/kafka/controller_epoch", "6")
     await until(lambda: changes == ["/controller_epoch"])
 
@@ -277,15 +277,15 @@ def refused_port() -> int:
     ],
 )
 async def test_a_look_says_which_step_failed(host: str, step: ConnectStep, says: str) -> None:
-    with pytest.raises(ConnectFailed, match=says) as caught:
-        await look_up(Ensemble((Address(host, refused_port()),)), timeout_s=20)
+    with pytest.raises(ConnectError, match=says) as caught:
+        await look_up_cluster(Ensemble((Address(host, refused_port()),)), timeout_s=20)
     assert caught.value.step is step
 
 
 async def test_a_look_says_that_a_server_is_silent(server: FakeServer) -> None:
     server.is_silent = True
-    with pytest.raises(ConnectFailed, match="connected, but got no response"):
-        await look_up(server.ensemble, timeout_s=1)
+    with pytest.raises(ConnectError, match="connected, but got no response"):
+        await look_up_cluster(server.ensemble, timeout_s=1)
 
 
 async def test_a_port_that_closes_is_not_zookeeper() -> None:
@@ -294,28 +294,28 @@ async def test_a_port_that_closes_is_not_zookeeper() -> None:
 
     async with await asyncio.start_server(close, "127.0.0.1", 0) as other:
         address = Address("127.0.0.1", other.sockets[0].getsockname()[1])
-        with pytest.raises(ConnectFailed, match="closed without a response: the server is not ZooKeeper"):
-            await look_up(Ensemble((address,)), timeout_s=20)
+        with pytest.raises(ConnectError, match="closed without a response: the server is not ZooKeeper"):
+            await look_up_cluster(Ensemble((address,)), timeout_s=20)
 
 
 async def test_one_live_server_of_several_is_enough(server: FakeServer) -> None:
     ensemble = Ensemble((Address("127.0.0.1", refused_port()), *server.ensemble.addresses))
-    found = await look_up(ensemble)
+    found = await look_up_cluster(ensemble)
     assert (found.cluster_id, len(found.brokers)) == ("st1C5ysiS-iZI1dMWpEtBg", 3)
 
 
 async def test_a_look_finds_the_cluster_and_its_brokers(server: FakeServer) -> None:
     server.tree.put("/brokers/ids/2", "{")
-    found = await look_up(server.ensemble)
+    found = await look_up_cluster(server.ensemble)
     assert found.brokers == (Address("b1", 9092), Address("b3", 9092))
     server.tree.put("/empty")
-    with pytest.raises(ConnectFailed, match="check the chroot"):
-        await look_up(Ensemble(server.ensemble.addresses, "/empty"))
-    with pytest.raises(ConnectFailed, match="does not exist in this ZooKeeper"):
-        await look_up(Ensemble(server.ensemble.addresses, "/none"))
+    with pytest.raises(ConnectError, match="check the chroot"):
+        await look_up_cluster(Ensemble(server.ensemble.addresses, "/empty"))
+    with pytest.raises(ConnectError, match="does not exist in this ZooKeeper"):
+        await look_up_cluster(Ensemble(server.ensemble.addresses, "/none"))
     server.tree.hidden.add("/brokers/ids")
-    with pytest.raises(ConnectFailed, match="hidden by a ZooKeeper ACL") as caught:
-        await look_up(server.ensemble)
+    with pytest.raises(ConnectError, match="hidden by a ZooKeeper ACL") as caught:
+        await look_up_cluster(server.ensemble)
     assert caught.value.step is ConnectStep.PERMISSION
 
 
@@ -359,7 +359,7 @@ async def test_nothing_can_be_written(server: FakeServer, opened: Opened, write:
         "start", "close", "state", "failure", "failed_rounds", "heard_at", "waiting_since", "under_way",
         "get", "children", "read_many", "watch_tree",
     }  # fmt: skip
-    assert isinstance(session, Reads)
+    assert isinstance(session, ZNodeReader)
 
 
 def test_no_call_of_kazoo_that_writes_is_written_anywhere() -> None:

@@ -16,18 +16,18 @@ from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     NoResponseError,
-    NotSupported,
+    NotSupportedError,
     ProtocolError,
     RequestError,
 )
-from ktui.adapters.zookeeper.connection.translate import translated
+from ktui.adapters.zookeeper.connection.translate import translate_zookeeper_error
 
 
 @pytest.mark.parametrize(
     ("error", "expected"),
     [
         (NoAuthError(), AuthorizationError),
-        (UnimplementedError(), NotSupported),
+        (UnimplementedError(), NotSupportedError),
         (ConnectionLoss(), NoResponseError),
         (SessionExpiredError(), NoResponseError),
         (ConnectionClosedError(), NoResponseError),
@@ -37,11 +37,11 @@ from ktui.adapters.zookeeper.connection.translate import translated
     ],
 )
 def test_each_kind_of_error(error: Exception, expected: type[AdapterError]) -> None:
-    ours = translated(error, "/brokers/ids", is_zookeepers=isinstance(error, KazooException))
+    ours = translate_zookeeper_error(error, "/brokers/ids", is_zookeepers=isinstance(error, KazooException))
     assert type(ours) is expected
     assert "\n" not in str(ours)
 
 
 def test_every_code_of_zookeeper_has_a_sentence() -> None:
     for error in EXCEPTIONS.values():
-        assert str(translated(error(), "/a", is_zookeepers=True))
+        assert str(translate_zookeeper_error(error(), "/a", is_zookeepers=True))

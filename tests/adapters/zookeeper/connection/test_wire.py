@@ -9,11 +9,11 @@ from ktui.adapters.zookeeper.connection.wire import (
     AddWatch,
     MultiRead,
     ZNode,
-    changed_path,
-    children_of,
-    joined,
-    node_of,
-    nodes_of,
+    build_multi_read_response,
+    decode_children,
+    decode_get_data,
+    decode_nodes,
+    decode_watch_path,
 )
 from tests.adapters.zookeeper.raw import got_data, got_many, got_names
 
@@ -36,9 +36,9 @@ def test_a_tree_watch_is_asked_for() -> None:
 
 def test_the_path_of_a_watch_event() -> None:
     event = b"header" + bytes.fromhex("00000003 00000003 00000004 2f61c3a9")
-    assert changed_path(event, 6) == "/a\u00e9"
+    assert decode_watch_path(event, 6) == "/a\u00e9"
     with pytest.raises(ProtocolError, match="malformed"):
-        changed_path(event[:12], 6)
+        decode_watch_path(event[:12], 6)
 
 
 def test_the_instant_of_a_write() -> None:
@@ -48,7 +48,7 @@ def test_the_instant_of_a_write() -> None:
 
 def test_each_answer_of_a_multi_read_is_a_node_or_an_error_of_its_own() -> None:
     answer = got_many([NODES[0], NO_NODE, NODES[1], NO_AUTH])
-    assert nodes_of(answer) == [NODES[0], ZNode(b"", error=NO_NODE), NODES[1], ZNode(b"", error=NO_AUTH)]
+    assert decode_nodes(answer) == [NODES[0], ZNode(b"", error=NO_NODE), NODES[1], ZNode(b"", error=NO_AUTH)]
 
 
 def test_the_header_of_a_reply_is_left_out() -> None:
@@ -61,23 +61,26 @@ TOO_LONG = b"\0\0\0\4\0\0\0\0\0\x7f\xff\xff\xff" + b"x" * 99
 @pytest.mark.parametrize("broken", [b"\0" * 40, got_many(NODES)[:60], TOO_LONG])
 def test_bytes_that_are_no_answer_are_a_bad_answer(broken: bytes) -> None:
     with pytest.raises(ProtocolError, match="malformed"):
-        nodes_of(broken)
+        decode_nodes(broken)
 
 
 def test_single_answers_join_to_the_same_form() -> None:
-    assert nodes_of(joined([got_data(NODES[0]), NO_NODE])) == [NODES[0], ZNode(b"", error=NO_NODE)]
-    assert nodes_of(joined([])) == []
+    assert decode_nodes(build_multi_read_response([got_data(NODES[0]), NO_NODE])) == [
+        NODES[0],
+        ZNode(b"", error=NO_NODE),
+    ]
+    assert decode_nodes(build_multi_read_response([])) == []
 
 
 def test_a_single_answer() -> None:
-    assert node_of(got_data(NODES[0])) == NODES[0]
+    assert decode_get_data(got_data(NODES[0])) == NODES[0]
 
 
 def test_children_come_in_slices() -> None:
     names = [f"topic-{number}" for number in range(25)]
     answer, found, offset = got_names(names), list[str](), 4
-    while more := children_of(answer, offset, 10)[0]:
-        offset = children_of(answer, offset, 10)[1]
+    while more := decode_children(answer, offset, 10)[0]:
+        offset = decode_children(answer, offset, 10)[1]
         found += more
     assert found == names
-    assert children_of(got_names([]))[0] == []
+    assert decode_children(got_names([]))[0] == []

@@ -7,22 +7,22 @@ import pytest
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.zookeeper.connection import zk_sasl
-from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkTls, read_zk_config, zk_config_of
+from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkTls, parse_zk_config, read_zk_config
 from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl
 
 PKCS12 = Path(__file__).parents[3] / "support" / "certificates" / "client.p12"
 
 
 def test_nothing_asked_is_nothing_used() -> None:
-    assert zk_config_of("# a comment\nzookeeper.connect=zk1:2181\n", "f") == NO_ZK_CONFIG
+    assert parse_zk_config("# a comment\nzookeeper.connect=zk1:2181\n", "f") == NO_ZK_CONFIG
     assert (
-        zk_config_of("zookeeper.ssl.client.enable=false\nzookeeper.ssl.keystore.location=/k.jks", "f").tls
+        parse_zk_config("zookeeper.ssl.client.enable=false\nzookeeper.ssl.keystore.location=/k.jks", "f").tls
         is None
     )
 
 
 def test_digest_and_session_time_out() -> None:
-    config = zk_config_of("zookeeper.auth=digest:ann:s3:cret\nzookeeper.session.timeout.ms=18000", "f")
+    config = parse_zk_config("zookeeper.auth=digest:ann:s3:cret\nzookeeper.session.timeout.ms=18000", "f")
     assert config.digest == Secret("ann:s3:cret")
     assert config.session_timeout_s == 18
     assert "s3" not in repr(config)
@@ -31,8 +31,8 @@ def test_digest_and_session_time_out() -> None:
 def test_tls_by_kafkas_names_and_by_zookeepers() -> None:
     kafka = "zookeeper.ssl.client.enable=true\nzookeeper.ssl.endpoint.identification.algorithm=\n"
     own = "client.secure=true\nssl.hostnameVerification=false\n"
-    assert zk_config_of(kafka, "f").tls == zk_config_of(own, "f").tls == ZkTls(checks_host_name=False)
-    assert zk_config_of("zookeeper.ssl.client.enable=true", "f").tls == ZkTls()
+    assert parse_zk_config(kafka, "f").tls == parse_zk_config(own, "f").tls == ZkTls(checks_host_name=False)
+    assert parse_zk_config("zookeeper.ssl.client.enable=true", "f").tls == ZkTls()
 
 
 @pytest.mark.parametrize(
@@ -71,13 +71,13 @@ def test_tls_by_kafkas_names_and_by_zookeepers() -> None:
 )
 def test_what_cannot_be_used_is_said(text: str, says: str) -> None:
     with pytest.raises(ConfigError, match=says) as caught:
-        zk_config_of(text, "zk.properties")
+        parse_zk_config(text, "zk.properties")
     assert "\n" not in str(caught.value)
 
 
 def test_a_password_keeps_its_blanks_in_a_file_of_its_own(tmp_path: Path) -> None:
     (tmp_path / "pw").write_bytes("hunter2 \r\n".encode("utf-8-sig"))
-    tls = zk_config_of(
+    tls = parse_zk_config(
         f"zookeeper.ssl.client.enable=true\nssl.keyStore.passwordPath={tmp_path / 'pw'}", "f"
     ).tls
     assert tls is not None
@@ -90,21 +90,23 @@ JAAS = 'org.apache.zookeeper.server.auth.DigestLoginModule required username="op
 def test_sasl_inline_and_by_a_section_of_a_file(tmp_path: Path) -> None:
     file = tmp_path / "jaas.conf"
     file.write_text(f"Server {{ other required; }};\nClient {{\n  {JAAS}\n}};\nMine {{ {JAAS} }};\n")
-    inline = zk_config_of(f"zookeeper.sasl.jaas.config={JAAS}", "f").sasl
-    by_file = zk_config_of(f"java.security.auth.login.config={file}", "f").sasl
+    inline = parse_zk_config(f"zookeeper.sasl.jaas.config={JAAS}", "f").sasl
+    by_file = parse_zk_config(f"java.security.auth.login.config={file}", "f").sasl
     assert inline == by_file == ZkSasl("ops", Secret("p}w;"))
     named = f"java.security.auth.login.config={file}\nzookeeper.sasl.clientconfig="
-    assert zk_config_of(f"{named}Mine", "f").sasl == inline
+    assert parse_zk_config(f"{named}Mine", "f").sasl == inline
     with pytest.raises(ConfigError, match="has no section Nobody"):
-        zk_config_of(f"{named}Nobody", "f")
-    assert zk_config_of(f"zookeeper.sasl.client=false\nzookeeper.sasl.jaas.config={JAAS}", "f").sasl is None
+        parse_zk_config(f"{named}Nobody", "f")
+    assert (
+        parse_zk_config(f"zookeeper.sasl.client=false\nzookeeper.sasl.jaas.config={JAAS}", "f").sasl is None
+    )
     assert "p}w" not in repr(inline)
 
 
 def test_sasl_without_its_package_is_refused_in_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(zk_sasl, "find_spec", lambda name: None)
     with pytest.raises(ConfigError, match=r"install 'kafka-ktui\[zookeeper-sasl\]'"):
-        zk_config_of(f"zookeeper.sasl.jaas.config={JAAS}", "f")
+        parse_zk_config(f"zookeeper.sasl.jaas.config={JAAS}", "f")
 
 
 def test_a_file_that_is_not_there(tmp_path: Path) -> None:

@@ -6,12 +6,16 @@ from collections.abc import Sequence
 import pytest
 
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
-from ktui.adapters.cluster.replica_sets import EMPTY, replicas_of
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET, lookup_replicas
 from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode
-from ktui.adapters.zookeeper.decode import UnreadableNode
+from ktui.adapters.zookeeper.decode import UnreadableNodeError
 from ktui.adapters.zookeeper.topics import partition_states
-from ktui.adapters.zookeeper.topics.partition_states import States, state_of, states_of
+from ktui.adapters.zookeeper.topics.partition_states import (
+    PartitionStateColumns,
+    decode_partition_states,
+    parse_partition_state,
+)
 from tests.adapters.zookeeper.raw import got_many
 
 BEFORE = b"what was read already"
@@ -38,7 +42,7 @@ def some_nodes(chance: random.Random, number: int) -> list[ZNode]:
     ]
 
 
-def columns(states: States) -> list[object]:
+def columns(states: PartitionStateColumns) -> list[object]:
     return [list(column) for column in states[:-1]] + [states.faults]
 
 
@@ -52,7 +56,7 @@ def test_many_states_are_cut_into_columns_at_once(monkeypatch: pytest.MonkeyPatc
     monkeypatch.setattr(
         partition_states, "_decode_individually", lambda *answer: pytest.fail("read one at a time")
     )
-    assert columns(states_of(answer, len(BEFORE))) == expected
+    assert columns(decode_partition_states(answer, len(BEFORE))) == expected
 
 
 def test_whatever_is_in_the_nodes_the_columns_are_those_of_reading_them_one_by_one() -> None:
@@ -67,12 +71,12 @@ def test_whatever_is_in_the_nodes_the_columns_are_those_of_reading_them_one_by_o
             )
         nodes[2] = nodes[2]._replace(data=bytes(text))
         answer = BEFORE + got_many(nodes)
-        assert columns(states_of(answer, len(BEFORE))) == one_by_one(answer)
+        assert columns(decode_partition_states(answer, len(BEFORE))) == one_by_one(answer)
 
 
 def test_what_is_not_there_or_cannot_be_read_has_its_place() -> None:
     nodes = [ZNode(written(2, 5, [2, 1]), 7, 1, 9, mtime=4), NO_NODE, NO_AUTH, ZNode(b"{", 1, 1, 9)]
-    states = states_of(got_many(nodes), 0)
+    states = decode_partition_states(got_many(nodes), 0)
     assert list(states.leaders) == [2, NOT_LOADED, NOT_LOADED, NOT_LOADED]
     assert list(states.versions[:2]) == [7, -1]
     assert states.faults == {
@@ -84,20 +88,20 @@ def test_what_is_not_there_or_cannot_be_read_has_its_place() -> None:
 
 
 def test_an_answer_without_states() -> None:
-    assert columns(states_of(got_many([]), 0)) == [[], [], [], [], [], [], {}]
+    assert columns(decode_partition_states(got_many([]), 0)) == [[], [], [], [], [], [], {}]
     with pytest.raises(ProtocolError):
-        states_of(got_many(some_nodes(random.Random(1), 3))[:90], 0)
+        decode_partition_states(got_many(some_nodes(random.Random(1), 3))[:90], 0)
 
 
 def test_a_state() -> None:
-    leader, epoch, in_sync = state_of(written(2, 5, [2, 1, 3]))
-    assert (leader, epoch, replicas_of(in_sync)) == (2, 5, (2, 1, 3))
-    assert state_of(b'{"leader":-1,"leader_epoch":6,"isr":[],"leader_recovery_state":1}') == (
+    leader, epoch, in_sync = parse_partition_state(written(2, 5, [2, 1, 3]))
+    assert (leader, epoch, lookup_replicas(in_sync)) == (2, 5, (2, 1, 3))
+    assert parse_partition_state(b'{"leader":-1,"leader_epoch":6,"isr":[],"leader_recovery_state":1}') == (
         NO_LEADER,
         6,
-        EMPTY,
+        EMPTY_REPLICA_SET,
     )
-    assert state_of(b'{"leader":-2,"leader_epoch":6,"isr":[]}').leader == NO_LEADER
+    assert parse_partition_state(b'{"leader":-2,"leader_epoch":6,"isr":[]}').leader == NO_LEADER
 
 
 @pytest.mark.parametrize(
@@ -113,5 +117,5 @@ def test_a_state() -> None:
     ],
 )
 def test_an_unreadable_state(data: bytes) -> None:
-    with pytest.raises(UnreadableNode):
-        state_of(data)
+    with pytest.raises(UnreadableNodeError):
+        parse_partition_state(data)

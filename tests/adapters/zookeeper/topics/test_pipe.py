@@ -3,8 +3,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
-from ktui.adapters.zookeeper.topics.pipe import MOST, Pipe
-from ktui.adapters.zookeeper.topics.topic_records import KnownTopic, NodesQuestion, TopicSpan
+from ktui.adapters.zookeeper.topics.pipe import MAX_IN_FLIGHT, ReadPipeline
+from ktui.adapters.zookeeper.topics.topic_records import KnownTopic, NodesRequest, TopicSpan
 from tests.adapters.zookeeper.tree import FakeSession, Tree
 
 
@@ -20,19 +20,19 @@ class Noting(FakeSession):
         return b""
 
 
-def question(name: str) -> NodesQuestion:
-    return NodesQuestion((TopicSpan(KnownTopic(name), ()),))
+def question(name: str) -> NodesRequest:
+    return NodesRequest((TopicSpan(KnownTopic(name), ()),))
 
 
 async def test_a_question_is_sent_before_the_answers_that_are_here_are_taken() -> None:
     session = Noting()
-    pipe = Pipe(session)
-    for number in range(MOST):
+    pipe = ReadPipeline(session)
+    for number in range(MAX_IN_FLIGHT):
         await pipe.send(question(str(number)))
     assert pipe.is_full
-    for number in range(MOST, 3 * MOST):
+    for number in range(MAX_IN_FLIGHT, 3 * MAX_IN_FLIGHT):
         asked, _ = await pipe.receive()
-        assert asked.spans[0].record.name == str(number - MOST)
+        assert asked.spans[0].record.name == str(number - MAX_IN_FLIGHT)
         await pipe.send(question(str(number)))
         assert session.paths[-1] == f"/brokers/topics/{number}"
     await pipe.close()

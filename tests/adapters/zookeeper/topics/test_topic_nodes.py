@@ -2,9 +2,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.cluster.replica_sets import replicas_of
-from ktui.adapters.zookeeper.decode import UnreadableNode
-from ktui.adapters.zookeeper.topics.topic_nodes import topic_of
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.zookeeper.decode import UnreadableNodeError
+from ktui.adapters.zookeeper.topics.topic_nodes import parse_topic_node
 
 V1 = b'{"version":1,"partitions":{"1":[2,3],"0":[1,2]}}'
 V2 = (
@@ -18,17 +18,17 @@ V3 = (
 
 
 def replicas(data: bytes) -> list[tuple[int, ...]]:
-    return [replicas_of(number) for number in topic_of("orders", data).replicas]
+    return [lookup_replicas(number) for number in parse_topic_node("orders", data).replicas]
 
 
 def test_every_version_of_a_topic() -> None:
     assert replicas(V1) == [(1, 2), (2, 3)]
-    assert topic_of("orders", V1).id is None
+    assert parse_topic_node("orders", V1).id is None
     assert replicas(V2) == [(1, 2), (2, 3, 1), (3, 1)]
-    assert topic_of("orders", V2).moving == (1,)
+    assert parse_topic_node("orders", V2).moving == (1,)
     assert replicas(V3) == [(3,)] + 10 * [(1,)]
-    assert topic_of("orders", V3).id == bytes.fromhex("8d2b8ecbeccbbc46746e15fa05225164")
-    assert topic_of("orders", V3).moving == ()
+    assert parse_topic_node("orders", V3).id == bytes.fromhex("8d2b8ecbeccbbc46746e15fa05225164")
+    assert parse_topic_node("orders", V3).moving == ()
 
 
 def test_partitions_that_are_missing_below_the_highest_have_no_replicas() -> None:
@@ -53,5 +53,5 @@ def test_partitions_that_are_missing_below_the_highest_have_no_replicas() -> Non
     ],
 )
 def test_an_unreadable_topic_names_itself(data: bytes) -> None:
-    with pytest.raises(UnreadableNode, match="/brokers/topics/orders"):
-        topic_of("orders", data)
+    with pytest.raises(UnreadableNodeError, match="/brokers/topics/orders"):
+        parse_topic_node("orders", data)

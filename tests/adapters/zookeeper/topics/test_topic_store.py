@@ -9,7 +9,12 @@ from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.partitions import NOT_LOADED, Partition, partition_at, partitions
 from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode
-from ktui.adapters.zookeeper.topics.topic_store import NODES_AT_ONCE, NodesQuestion, ReadOutcome, TopicStore
+from ktui.adapters.zookeeper.topics.topic_store import (
+    NODES_PER_REQUEST,
+    NodesRequest,
+    ReadOutcome,
+    TopicStore,
+)
 from tests.adapters.zookeeper.raw import got_many
 
 
@@ -23,7 +28,7 @@ def state(leader: int, isr: Sequence[int], epoch: int = 0, version: int = 0) -> 
     return ZNode(json.dumps(held).encode(), version, 1, 1)
 
 
-def only(questions: Sequence[NodesQuestion]) -> NodesQuestion:
+def only(questions: Sequence[NodesRequest]) -> NodesRequest:
     assert len(questions) == 1
     return questions[0]
 
@@ -70,7 +75,8 @@ def test_an_answer_that_did_not_change_is_not_decoded(
 ) -> None:
     question = only(list(store.all_requests()))
     monkeypatch.setattr(
-        "ktui.adapters.zookeeper.topics.topic_store.states_of", lambda *answer: pytest.fail("decoded")
+        "ktui.adapters.zookeeper.topics.topic_store.decode_partition_states",
+        lambda *answer: pytest.fail("decoded"),
     )
     answer = got_many([topic([[1, 2], [2, 1]]), state(1, [1, 2]), state(2, [2, 1])])
     assert store.apply_response(question, answer) == ReadOutcome()
@@ -210,7 +216,7 @@ def test_questions_are_bounded_and_cover_everything() -> None:
         store.add(f"t{number}", topic([[1]] * 20))
     store.add("wide", topic([[1]] * 5_000))
     questions = list(store.all_requests())
-    assert all(len(question.paths()) <= NODES_AT_ONCE + 1 for question in questions)
+    assert all(len(question.paths()) <= NODES_PER_REQUEST + 1 for question in questions)
     assert sum(len(question.paths()) for question in questions) == 300 * 21 + 5_001
     wide = [question.spans[0].rows for question in questions if question.spans[0][0].name == "wide"]
     assert wide == [range(2_000), range(2_000, 4_000), range(4_000, 5_000)]
@@ -218,16 +224,16 @@ def test_questions_are_bounded_and_cover_everything() -> None:
 
 def test_a_wide_topic_is_put_together_from_several_answers() -> None:
     store = TopicStore()
-    node = topic([[1, 2]] * (NODES_AT_ONCE + 500))
+    node = topic([[1, 2]] * (NODES_PER_REQUEST + 500))
     store.add("wide", node)
     first, second = store.all_requests()
-    assert store.apply_response(first, got_many([node, *[state(1, [1, 2])] * NODES_AT_ONCE])).unsettled == {
-        "wide"
-    }
+    assert store.apply_response(
+        first, got_many([node, *[state(1, [1, 2])] * NODES_PER_REQUEST])
+    ).unsettled == {"wide"}
     outcome = store.apply_response(second, got_many([state(2, [2])] * 500))
     assert outcome.unsettled == set()
     leaders = [row.leader for row in rows(outcome.changed[0])]
-    assert leaders == [1] * NODES_AT_ONCE + [2] * 500
+    assert leaders == [1] * NODES_PER_REQUEST + [2] * 500
 
 
 def test_side_questions_are_bounded_by_nodes() -> None:

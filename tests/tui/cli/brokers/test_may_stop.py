@@ -12,14 +12,20 @@ from typing import Any
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import HIDDEN, NONE_TOLD, BrokerState, ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import (
+    HIDDEN_TOPICS,
+    NO_TOPICS_RETURNED,
+    BrokerState,
+    ClusterSnapshot,
+    ReadFailure,
+)
 from ktui.adapters.common.errors import (
     AdapterError,
+    AuthenticationError,
     AuthorizationError,
     ConfigError,
-    ConnectFailed,
+    ConnectError,
     ConnectStep,
-    LoginRefused,
     NoResponseError,
 )
 from ktui.adapters.stopping import ask
@@ -66,14 +72,14 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
         )
 
     monkeypatch.setattr(command, "open_cluster", open_cluster)
-    monkeypatch.setattr(ask, "LOOK_AGAIN_S", 0)
-    monkeypatch.setattr(command, "RETRY_S", 0)
+    monkeypatch.setattr(ask, "RECHECK_DELAY_S", 0)
+    monkeypatch.setattr(command, "RETRY_INTERVAL_S", 0)
     return made
 
 
 async def may_stop(*ids: int, **options: Any) -> int:
     given = {"rack": None, "margin": 0, "wait_s": None, "as_json": False, **options}
-    return await command.may_stop(ConnectionConfig(), ids, **given)
+    return await command.check_safe_to_stop(ConnectionConfig(), ids, **given)
 
 
 async def test_each_node_by_itself(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
@@ -195,7 +201,7 @@ async def test_nodes_that_do_not_exist(cluster: Cluster, asked: dict[str, Any], 
 async def test_who_could_not_look_says_neither_yes_nor_no(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    late = Fault("settings", "topics", "timed out after 10 s", NOW)
+    late = ReadFailure("settings", "topics", "timed out after 10 s", NOW)
     cluster.known = replace(cluster.known, is_partial=True, faults=(late,))
     assert await may_stop(1) == 2
     assert capsys.readouterr() == (
@@ -238,11 +244,11 @@ async def test_a_missing_broker_gets_no_yes_from_incomplete_metadata(
     assert capsys.readouterr().out.startswith("broker 1: unknown\n")
 
 
-@pytest.mark.parametrize("place", [HIDDEN, NONE_TOLD])
+@pytest.mark.parametrize("place", [HIDDEN_TOPICS, NO_TOPICS_RETURNED])
 async def test_who_may_not_see_all_topics_gets_no_answer(
     cluster: Cluster, place: tuple[str, str], capsys: pytest.CaptureFixture[str]
 ) -> None:
-    cluster.known = replace(cluster.known, faults=(Fault(*place, "needs Describe on Topic", NOW),))
+    cluster.known = replace(cluster.known, faults=(ReadFailure(*place, "needs Describe on Topic", NOW),))
     assert await may_stop(1) == 2
     assert capsys.readouterr() == (
         "broker 1: unknown\n"
@@ -262,18 +268,18 @@ async def test_who_may_not_see_all_topics_gets_no_answer(
 async def test_a_wait_outlasts_the_restart_of_the_only_address(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    refused = ConnectFailed("k:9092", ConnectStep.CONNECT, "connection refused")
+    refused = ConnectError("k:9092", ConnectStep.CONNECT, "connection refused")
     cluster.failures = [refused, refused]
     assert await may_stop(1, wait_s=60) == 0
     assert capsys.readouterr().err == f"ktui: note: waiting: {refused}\n"
     cluster.failures = [refused]
-    with pytest.raises(ConnectFailed):
+    with pytest.raises(ConnectError):
         await may_stop(1)
 
 
 async def test_a_wait_does_not_try_a_refused_login_again(cluster: Cluster) -> None:
-    cluster.failures = [LoginRefused("k:9092", ConnectStep.SASL, "the login was refused")]
-    with pytest.raises(LoginRefused):
+    cluster.failures = [AuthenticationError("k:9092", ConnectStep.SASL, "the login was refused")]
+    with pytest.raises(AuthenticationError):
         await may_stop(1, wait_s=60)
 
 

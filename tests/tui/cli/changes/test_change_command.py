@@ -5,9 +5,9 @@ from __future__ import annotations
 import click
 import pytest
 
-from ktui.adapters.changes.registry import BY_NAME, OPERATIONS
+from ktui.adapters.changes.registry import OPERATIONS, OPERATIONS_BY_NAME
 from ktui.adapters.common.errors import ConfigError
-from ktui.tui.cli.changes.change_command import ChangeCommand, values_given
+from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
 from ktui.tui.cli.groups.commands import group
 
 WITH_FIELDS = [operation.name for operation in OPERATIONS if operation.fields]
@@ -44,15 +44,15 @@ def test_offsets_go_back_by_a_number_below_zero() -> None:
 )
 def test_an_empty_argument_does_not_stand_for_all(operation: str, given: dict[str, str]) -> None:
     with pytest.raises(click.UsageError, match=r"^\[(SUBJECT|VERSION)\]: must not be empty"):
-        values_given(BY_NAME[operation], given)
+        parse_field_values(OPERATIONS_BY_NAME[operation], given)
 
 
 def test_a_broker_id_may_have_a_plus() -> None:
     given = {"sets": ("a=1",), "deletes": (), "topic": (), "broker": "+1", "broker_defaults": False}
-    assert values_given(BY_NAME["alter-configs"], given)["whose"] == ("broker", 1)
+    assert parse_field_values(OPERATIONS_BY_NAME["alter-configs"], given)["whose"] == ("broker", 1)
 
 
 def test_a_topic_without_a_name_is_refused_in_a_sentence() -> None:
-    operation = BY_NAME["create-topic"]
+    operation = OPERATIONS_BY_NAME["create-topic"]
     with pytest.raises(ConfigError, match="A topic name is required"):
-        operation.check(operation.build_change(values_given(operation, {"name": ""})))
+        operation.check(operation.build_change(parse_field_values(operation, {"name": ""})))

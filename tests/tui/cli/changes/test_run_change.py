@@ -11,7 +11,7 @@ import pytest
 
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.registry import OPERATIONS
-from ktui.adapters.common.errors import WrongCluster
+from ktui.adapters.common.errors import WrongClusterError
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.polling.topics import TopicsPoller
 from tests.support.clusters.foreign import Foreign
@@ -41,5 +41,5 @@ async def test_another_cluster_than_the_expected_one_is_refused() -> None:
         async with open_cluster(
             replace(target(str(brokers.address)), expect_cluster_id="another")
         ) as cluster:
-            with pytest.raises(WrongCluster):
+            with pytest.raises(WrongClusterError):
                 await cluster.wait_until_reachable()

@@ -14,9 +14,9 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectStep
 from ktui.adapters.common.masking import MaskRule
-from ktui.adapters.live.checkup import Reached, Rights, reach
+from ktui.adapters.live.checkup import ClusterPermissionsCheck, ConnectionCheck, check_connection
 from ktui.tui.cli.cluster.doctor_text import finding_lines, guard_lines
-from ktui.tui.profiles.redacted import redacted
+from ktui.tui.profiles.redacted import redact_config
 from tests.support.clusters.foreign import Foreign
 from tests.support.network.strangers import closed_port
 from tests.tui.cli.cluster.test_status_all import status as run_with_config
@@ -47,32 +47,36 @@ def test_controllers_alone_are_not_called_well() -> None:
 
 
 async def test_a_name_that_does_not_resolve_is_the_first_step() -> None:
-    told = await reach("bootstrap", Address("nowhere.invalid", 9092), PLAINTEXT, timeout_s=5)
+    told = await check_connection("bootstrap", Address("nowhere.invalid", 9092), PLAINTEXT, timeout_s=5)
     assert (told.failed, told.steps) == (ConnectStep.NAME, ())
 
 
 async def test_a_listener_without_tls_fails_at_that_step() -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
-        told = await reach(
+        told = await check_connection(
             "bootstrap", Address("127.0.0.1", port), Security(SecurityProtocol.SSL), timeout_s=1
         )
     assert (told.failed, told.steps) == (ConnectStep.TLS, (ConnectStep.NAME, ConnectStep.CONNECT))
 
 
 def test_rights_are_told_and_what_is_not_told_is_said() -> None:
-    told = list(finding_lines(Rights("abc", 3, frozenset({AclOperation.DESCRIBE})), is_coloured=False))
+    told = list(
+        finding_lines(
+            ClusterPermissionsCheck("abc", 3, frozenset({AclOperation.DESCRIBE})), is_coloured=False
+        )
+    )
     assert told == [
         "  cluster    ID abc, 3 brokers",
         "  access     cluster permissions: Describe",
         "             missing DescribeConfigs on Cluster, required for: broker configs, quotas",
     ]
-    silent = list(finding_lines(Rights("abc", 3, None), is_coloured=False))
+    silent = list(finding_lines(ClusterPermissionsCheck("abc", 3, None), is_coloured=False))
     assert "do not report" in silent[1]
 
 
 def test_escape_sequences_in_a_reason_do_not_reach_the_terminal() -> None:
-    told = Reached("broker 1", Address("h", 1), (), ConnectStep.NAME, "\x1b[2Jgone")
+    told = ConnectionCheck("broker 1", Address("h", 1), (), ConnectStep.NAME, "\x1b[2Jgone")
     assert "\x1b" not in "".join(finding_lines(told, is_coloured=False))
 
 
@@ -133,7 +137,7 @@ def test_each_pattern_shows_how_many_topics_it_matches(tmp_path: Path) -> None:
 
 
 def test_no_secret_is_left_in_a_redacted_file() -> None:
-    text = redacted(SECRETS)
+    text = redact_config(SECRETS)
     assert "hunter2" not in text
     assert "NAME_OF_A_VARIABLE" in text
     assert "SASL_SSL" in text
@@ -151,9 +155,9 @@ def test_no_secret_is_left_in_a_redacted_file() -> None:
     ],
 )
 def test_a_name_with_a_slip_in_it_hides_its_value_wherever_it_stands(text: str) -> None:
-    assert "hunter2" not in redacted(text)
+    assert "hunter2" not in redact_config(text)
     assert (
-        redacted(text.replace("sasl.pass", "sasl.username"))
+        redact_config(text.replace("sasl.pass", "sasl.username"))
         == text.replace("sasl.pass", "sasl.username") + "\n"
     )
 
@@ -192,5 +196,5 @@ def test_a_bundle_that_cannot_be_written_is_told() -> None:
 
 def test_the_address_of_a_webhook_is_a_secret_also_where_it_must_not_stand() -> None:
     for value in ('"https://hooks.example/hunter2"', '[\n  "https://hooks.example/hunter2",\n]'):
-        assert redacted(f"alerts = {value}\nutc = true") == "alerts = ***\nutc = true\n"
-    assert "HOOK" in redacted('alerts = { env = "HOOK" }')
+        assert redact_config(f"alerts = {value}\nutc = true") == "alerts = ***\nutc = true\n"
+    assert "HOOK" in redact_config('alerts = { env = "HOOK" }')

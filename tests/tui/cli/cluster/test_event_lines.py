@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Iterator
 import pytest
 
 from ktui.adapters.typed.moments import iso_utc
-from ktui.tui.cli.cluster.event_lines import FoldedLines, RawLines
+from ktui.tui.cli.cluster.event_lines import GroupedEventPrinter, JsonEventPrinter
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import START, ScriptedCluster, topic, without
 from tests.support.patience import PATIENCE_S
@@ -44,7 +44,7 @@ def dead_broker(scripted: ScriptedCluster) -> None:
 async def test_every_entry_is_a_line_the_cause_first() -> None:
     scripted, paper = ScriptedCluster(), Paper()
     scripted.load(A)
-    lines = RawLines(scripted.reducer.timeline)
+    lines = JsonEventPrinter(scripted.reducer.timeline)
     dead_broker(scripted)
     await written(lines.write, paper, 5)
     documents = [json.loads(line) for line in paper.lines]
@@ -66,7 +66,7 @@ def in_kolkata(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
 async def test_times_are_in_utc_as_those_of_a_tail() -> None:
     scripted, paper = ScriptedCluster(), Paper()
     scripted.load(A)
-    lines = FoldedLines(scripted.reducer.timeline)
+    lines = GroupedEventPrinter(scripted.reducer.timeline)
     dead_broker(scripted)
     await written(lines.write, paper, 1)
     assert paper.lines[0].startswith(f"{iso_utc(round(START * 1000))}≈ ")
@@ -75,7 +75,7 @@ async def test_times_are_in_utc_as_those_of_a_tail() -> None:
 async def test_a_story_is_a_line_and_another_when_it_ends() -> None:
     scripted, paper = ScriptedCluster(), Paper()
     scripted.load(A)
-    lines = FoldedLines(scripted.reducer.timeline)
+    lines = GroupedEventPrinter(scripted.reducer.timeline)
     dead_broker(scripted)
     await written(lines.write, paper, 1)
     scripted.wait(20)

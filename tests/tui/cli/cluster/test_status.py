@@ -11,19 +11,19 @@ from types import SimpleNamespace
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import NO_BROKER, NONE_TOLD, ClusterSnapshot, Fault
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectStep
+from ktui.adapters.cluster.model import NO_BROKER, NO_TOPICS_RETURNED, ClusterSnapshot, ReadFailure
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep
 from ktui.tui.cli.cluster import status
-from ktui.tui.cli.cluster.status_json import problems_total, status_document, worst_first
+from ktui.tui.cli.cluster.status_json import count_unhealthy_partitions, status_document, unhealthy_partitions
 from ktui.tui.cli.cluster.status_text import status_lines
 from tests.support.calls import calls_of
 from tests.tui.builders import NOW, kraft, large, partition, small, topic, without_broker_2
 
-REFUSED = ConnectFailed("one:9092", ConnectStep.CONNECT, "connection refused")
+REFUSED = ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
 
 
 def test_topics_that_may_not_be_seen_are_not_counted_as_none() -> None:
-    blind = kraft([], faults=(Fault(*NONE_TOLD, "needs Describe on Topic", NOW),))
+    blind = kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
     document = status_document(blind, limit=None)
     assert set(document["counts"].values()) == {None}
     assert document["problems_total"] is None
@@ -45,24 +45,26 @@ def test_one_topic_is_one() -> None:
 
 
 def test_brokers_that_do_not_answer_are_not_called_up() -> None:
-    unanswered = replace(small(), faults=(Fault(*NO_BROKER, "silent", NOW, blocks=True),))
+    unanswered = replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),))
     lines = status_lines(unanswered, limit=None)
     assert "Brokers     0 of 3 responding; the details below may be out of date" in lines
     assert sum("no response" in line for line in lines) == 3
-    assert status.verdict(small()) == 0
-    assert status.verdict(unanswered) == 1
+    assert status.health_exit_code(small()) == 0
+    assert status.health_exit_code(unanswered) == 1
 
 
 def test_a_picture_that_is_not_whole_proves_only_what_is_bad() -> None:
-    partial = replace(small(), is_partial=True, faults=(Fault("reassignments", "cluster", "late", NOW),))
-    assert status.verdict(partial) == 2
-    assert status.verdict(replace(partial, controller=None)) == 2
+    partial = replace(
+        small(), is_partial=True, faults=(ReadFailure("reassignments", "cluster", "late", NOW),)
+    )
+    assert status.health_exit_code(partial) == 2
+    assert status.health_exit_code(replace(partial, controller=None)) == 2
     assert status_document(partial, limit=None)["complete"] is False
     assert status_document(small(), limit=None)["complete"] is True
     lines = status_lines(partial, limit=None)
     assert "INCOMPLETE: timed out before all data was read. Try a longer --timeout." in lines
     assert "  reassignments (cluster): late" in lines
-    assert status.verdict(replace(without_broker_2(small()), is_partial=True)) == 1
+    assert status.health_exit_code(replace(without_broker_2(small()), is_partial=True)) == 1
 
 
 def test_a_cluster_that_died_is_not_shown_as_it_was(
@@ -89,7 +91,7 @@ def test_a_cluster_that_died_is_not_shown_as_it_was(
 
     cluster.snapshot, cluster.as_reached, cluster.with_internal_topics = snapshot, as_reached, as_reached
     monkeypatch.setattr("ktui.adapters.live.one_round.open_cluster", open_cluster)
-    monkeypatch.setattr("ktui.adapters.polling.head_start.head_start", nobody_asked)
+    monkeypatch.setattr("ktui.adapters.polling.head_start.prefetch_metadata", nobody_asked)
     monkeypatch.setattr(status, "run_command", lambda work: asyncio.run(work()))
     with pytest.raises(asyncio.CancelledError):
         status.status.main(["-b", "one:9092", "--json", "--watch", "0.2"], standalone_mode=False)
@@ -108,12 +110,12 @@ def test_problems_are_told_worst_first_and_all_of_them_counted() -> None:
         partition(4, (2,), (2,), leader=-1),
     ]
     snapshot = kraft([topic("a", rows), topic("b", rows[:3]), topic("calm")])
-    told = [(str(which), topic.name, row.index) for topic, row, which in worst_first(snapshot)]
+    told = [(str(which), topic.name, row.index) for topic, row, which in unhealthy_partitions(snapshot)]
     assert told == [
         ("offline", "a", 3), ("offline", "a", 4), ("under-min-isr", "a", 2), ("under-min-isr", "b", 2),
         ("at-min-isr", "a", 1), ("at-min-isr", "b", 1),
     ]  # fmt: skip
-    assert problems_total(snapshot) == len(told)
+    assert count_unhealthy_partitions(snapshot) == len(told)
 
 
 def test_the_worst_twenty_of_many_problems_cost_no_look_at_all_partitions() -> None:

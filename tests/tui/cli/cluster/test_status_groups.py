@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 from ktui.adapters.groups import lag
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.model import Kind
-from ktui.tui.cli.cluster.status_groups import look_at_groups
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.cli.cluster.status_groups import check_groups
 from tests.adapters.changes.operations.test_groups import assignment
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import Asked, running
@@ -67,18 +67,18 @@ class WithMembers(Coordinator):
 
 
 async def test_a_stuck_group_and_one_that_nobody_reads(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(lag, "LEAST_S", 0.1)
+    monkeypatch.setattr(lag, "MIN_WINDOW_S", 0.1)
     coordinator = WithMembers(["left", "read"], frozenset({"read"}))
     async with running(coordinator):
         brokers = {1: coordinator.address}
         pool, snapshot = pool_of(brokers), snapshot_of(brokers)
         cluster: Any = SimpleNamespace(pool=pool, target=SimpleNamespace(timeout_s=5.0))
-        seen = await look_at_groups(cluster, snapshot, 0.5)
+        seen = await check_groups(cluster, snapshot, 0.5)
         await pool.close()
-    told = ProblemWatch().check(snapshot, seen, now=NOW)
+    told = ProblemDetector().check(snapshot, seen, now=NOW)
     assert [(one.kind, one.about.group) for one in told.problems if one.about.group] == [
-        (Kind.GROUP_STUCK, "read"),
-        (Kind.GROUP_BEHIND, "left"),
+        (ProblemKind.GROUP_STUCK, "read"),
+        (ProblemKind.GROUP_BEHIND, "left"),
     ]
     assert "groups" not in told.not_known
     assert coordinator.described["left"] == 1 < coordinator.described["read"]

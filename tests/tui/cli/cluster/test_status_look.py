@@ -6,12 +6,12 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.model import CLUSTER_MISMATCH, NO_BROKER, BrokerState, ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import CLUSTER_MISMATCH, NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.groups.view import EMPTY_GROUPS
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.limits import OwnLimits
-from ktui.tui.cli.cluster.status_look import Look, verdict
-from ktui.tui.cli.cluster.status_wrong import wrong_lines
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.tui.cli.cluster.status_look import StatusReport, health_exit_code
+from ktui.tui.cli.cluster.status_wrong import problem_list_lines
 from tests.tui.builders import NOW, broker, kraft, partition, small, topic
 
 UP = (broker(1), broker(2), broker(3))
@@ -24,10 +24,10 @@ def without_broker_3(replicas: tuple[int, ...], state: BrokerState = BrokerState
     return kraft([topic("orders", [partition(0, replicas, in_sync)])], brokers=(*UP[:2], broker(3, state)))
 
 
-def look_at(snapshot: ClusterSnapshot, *ignore: str) -> Look:
-    watch = ProblemWatch()
-    watch.limits = OwnLimits(ignore=ignore)
-    return Look(snapshot, None, EMPTY_GROUPS, watch.check(snapshot, now=NOW))
+def look_at(snapshot: ClusterSnapshot, *ignore: str) -> StatusReport:
+    watch = ProblemDetector()
+    watch.limits = ProblemLimits(ignore=ignore)
+    return StatusReport(snapshot, None, EMPTY_GROUPS, watch.check(snapshot, now=NOW))
 
 
 @pytest.mark.parametrize("is_strict", [False, True])
@@ -49,7 +49,9 @@ def test_only_listed_problems_fail_the_check(
 ) -> None:
     look = look_at(snapshot, ignore)
     assert look.code(is_strict=is_strict) == code
-    assert next(wrong_lines(look.wrong, NOW, limit=None)).startswith("No problems found") == (code == 0)
+    assert next(problem_list_lines(look.wrong, NOW, limit=None)).startswith("No problems found") == (
+        code == 0
+    )
 
 
 @pytest.mark.parametrize(
@@ -57,7 +59,7 @@ def test_only_listed_problems_fail_the_check(
     [
         (replace(small(), controller=None), 1),
         (replace(small(), is_partial=True), 2),
-        (replace(small(), faults=(Fault(*NO_BROKER, "silent", NOW, blocks=True),)), 2),
+        (replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),)), 2),
     ],
 )
 def test_a_check_that_fails_without_a_listed_problem_is_not_an_all_clear(
@@ -65,10 +67,10 @@ def test_a_check_that_fails_without_a_listed_problem_is_not_an_all_clear(
 ) -> None:
     look = look_at(snapshot, "cluster-unreachable")
     assert look.code(is_strict=False) == code
-    headline = next(wrong_lines(look.wrong, NOW, limit=None, passes=False))
+    headline = next(problem_list_lines(look.wrong, NOW, limit=None, passes=False))
     assert headline.startswith("Health could not be confirmed; unknown: ")
 
 
 def test_an_address_of_another_cluster_fails_the_check_of_a_recording() -> None:
-    fault = Fault(CLUSTER_MISMATCH, "host:9092", "belongs to cluster b, not a", NOW)
-    assert verdict(replace(small(), faults=(fault,))) == 2
+    fault = ReadFailure(CLUSTER_MISMATCH, "host:9092", "belongs to cluster b, not a", NOW)
+    assert health_exit_code(replace(small(), faults=(fault,))) == 2

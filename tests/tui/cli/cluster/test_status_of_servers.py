@@ -11,9 +11,9 @@ import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import WrongCluster
+from ktui.adapters.common.errors import WrongClusterError
 from ktui.tui.cli.cluster.status import _run_status
-from ktui.tui.cli.exits import Exit
+from ktui.tui.cli.exits import ExitCode
 from tests.support.clusters.foreign import MISSING, Foreign, refusing
 from tests.support.network.strangers import black_hole
 
@@ -48,7 +48,7 @@ async def test_a_broker_that_refuses_connections_is_missing_before_its_cluster_k
     assert [broker["state"] for broker in document["brokers"]] == ["up", "missing", "up"]
     assert "2 of 3 up" in text
     assert "connection refused" in text
-    assert (code, healthy) == (Exit.UNHEALTHY, Exit.DONE)
+    assert (code, healthy) == (ExitCode.UNHEALTHY, ExitCode.DONE)
 
 
 @pytest.mark.thorough
@@ -59,7 +59,7 @@ async def test_where_no_broker_is_reached_at_its_own_address_none_is_called_miss
     with refusing(INVALID_REQUEST, elsewhere=dict.fromkeys((1, 2, 3), closed_port)) as server:
         code, document, text = await status_of(server, capsys)
     assert {broker["state"] for broker in document["brokers"]} == {"up"}
-    assert (code, document["complete"]) == (Exit.NO_CONNECTION, False)
+    assert (code, document["complete"]) == (ExitCode.NO_CONNECTION, False)
     assert document["wrong"][0]["key"] == "cluster-unreachable"
     assert f"broker 1 advertises 127.0.0.1:{closed_port}" in text.splitlines()[0]
 
@@ -70,7 +70,7 @@ async def test_advertised_addresses_that_never_respond_are_named(capsys: pytest.
         target = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=2)
         code = await _run_status(target, as_json=False, limit=None, watch_s=None, is_strict=True)
         assert hole.address in capsys.readouterr().out.splitlines()[0]
-    assert code == Exit.NO_CONNECTION
+    assert code == ExitCode.NO_CONNECTION
 
 
 async def test_disks_that_fill_up_are_told_where_brokers_tell_of_them(
@@ -83,7 +83,7 @@ async def test_disks_that_fill_up_are_told_where_brokers_tell_of_them(
     red = [each["key"] for each in document["wrong"] if each["severity"] == "red"]
     assert red == [f"disk-full:{broker}:/data" for broker in (1, 2, 3)]
     assert text.startswith("3 problems, worst first")
-    assert (code, document["not_looked_at"]) == (Exit.DONE, ["groups", "connectors"])
+    assert (code, document["not_looked_at"]) == (ExitCode.DONE, ["groups", "connectors"])
     assert unknown["not_looked_at"] == ["groups", "connectors", "disks"]
 
 
@@ -98,7 +98,7 @@ async def test_reassignments_that_cannot_be_listed_are_not_zero(capsys: pytest.C
 async def test_a_server_without_min_isr_has_unknown_counts_and_a_reason(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ktui.adapters.polling.mode_and_log_dirs.release_of", lambda _: "2.6")
+    monkeypatch.setattr("ktui.adapters.polling.mode_and_log_dirs.infer_release", lambda _: "2.6")
     with refusing(MISSING, configs={}) as server:
         _, document, text = await status_of(server, capsys)
     assert (document["counts"]["under_min_isr"], document["counts"]["at_min_isr"]) == (None, None)
@@ -111,5 +111,7 @@ async def test_one_advertised_address_of_another_cluster_fails_the_check() -> No
     with refusing(MISSING, cluster_id="other") as other, refusing(MISSING) as server:
         server.elsewhere[2] = other.address.port
         target = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=60)
-        with pytest.raises(WrongCluster, match=f"{other.address}.* cluster other, not {server.cluster_id}"):
+        with pytest.raises(
+            WrongClusterError, match=f"{other.address}.* cluster other, not {server.cluster_id}"
+        ):
             await _run_status(target, as_json=False, limit=None, watch_s=None)

@@ -13,21 +13,21 @@ from typing import Any
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, DirectoryUse, Fault, Sizes
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, DiskSizes, LogDirUsage, ReadFailure
+from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.live import one_round
 from ktui.adapters.live.one_round import OpenCluster
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.book import ProblemsView
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.problems.book import ProblemsSnapshot
 from ktui.tui.cli.cluster import status_groups
 from ktui.tui.cli.cluster.status import _run_status, status
-from ktui.tui.cli.cluster.status_groups import USUAL_S
-from ktui.tui.cli.cluster.status_wrong import wrong_lines
+from ktui.tui.cli.cluster.status_groups import DEFAULT_OBSERVATION_S
+from ktui.tui.cli.cluster.status_wrong import problem_list_lines
 from tests.tui.builders import NOW, kraft, partition, small, topic, without_broker_2
 
 
 def lines_of(snapshot: ClusterSnapshot, limit: int | None = None, now: float = NOW) -> list[str]:
-    return list(wrong_lines(ProblemWatch().check(snapshot, now=now), now, limit=limit))
+    return list(problem_list_lines(ProblemDetector().check(snapshot, now=now), now, limit=limit))
 
 
 def test_each_problem_says_since_when_what_it_does_and_what_helps() -> None:
@@ -50,7 +50,7 @@ def test_each_problem_says_since_when_what_it_does_and_what_helps() -> None:
 
 def test_nothing_is_called_well_that_is_not_known() -> None:
     assert lines_of(small()) == ["No problems found", ""]
-    silent = Fault("ZooKeeper", "cluster", "silent", NOW, blocks=True)
+    silent = ReadFailure("ZooKeeper", "cluster", "silent", NOW, blocks=True)
     known = lines_of(replace(small(), faults=(silent,)))
     assert known[0] == "No problems found in the available data; unknown: ZooKeeper"
     late = lines_of(replace(small(), is_partial=True))
@@ -79,14 +79,14 @@ async def test_a_broker_that_refuses_connections_serves_nothing() -> None:
         asked, kraft([topic("a", [partition(0, (2,)), partition(1, (1, 2, 3))])])
     )
     assert [broker.state for broker in seen.brokers] == [BrokerState.UP, BrokerState.MISSING, BrokerState.UP]
-    (problem,) = ProblemWatch().check(seen, now=NOW).counted_problems
+    (problem,) = ProblemDetector().check(seen, now=NOW).counted_problems
     assert (problem.key, problem.effect.offline, problem.effect.partitions) == ("broker-missing:2", 1, 2)
 
 
 @pytest.fixture
 def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     """A red problem that leaves the cluster healthy enough for the exit code."""
-    lost = Sizes(1, {}, {1: (DirectoryUse("/a", "KafkaStorageException", None, None),)})
+    lost = DiskSizes(1, {}, {1: (LogDirUsage("/a", "KafkaStorageException", None, None),)})
     cluster = SimpleNamespace(silence=None)
 
     async def snapshot() -> ClusterSnapshot:
@@ -127,11 +127,11 @@ async def test_groups_are_looked_at_for_as_long_as_was_said(
 ) -> None:
     asked_s: list[float] = []
 
-    async def look_at_groups(_: object, __: ClusterSnapshot, seconds: float) -> GroupsView:
+    async def look_at_groups(_: object, __: ClusterSnapshot, seconds: float) -> GroupsSnapshot:
         asked_s.append(seconds)
         return EMPTY_GROUPS
 
-    monkeypatch.setattr(status_groups, "look_at_groups", look_at_groups)
+    monkeypatch.setattr(status_groups, "check_groups", look_at_groups)
     assert await _run_status(ConnectionConfig(), as_json=True, limit=None, watch_s=None, groups_s=45.0) == 0
     assert json.loads(capsys.readouterr().out)["not_looked_at"] == ["connectors"]
     assert asked_s == [45.0]
@@ -144,18 +144,19 @@ async def test_strict_calls_nothing_well_that_no_broker_tells(
 ) -> None:
     """Groups that this principal may not describe are another thing: that stays so."""
 
-    async def look_at_groups(*_: object) -> GroupsView:
-        return GroupsView(faults=(Fault(what, "broker 1", "no answer", NOW),))
+    async def look_at_groups(*_: object) -> GroupsSnapshot:
+        return GroupsSnapshot(faults=(ReadFailure(what, "broker 1", "no answer", NOW),))
 
-    monkeypatch.setattr(status_groups, "look_at_groups", look_at_groups)
-    monkeypatch.setattr(ProblemsView, "has_red", False)
+    monkeypatch.setattr(status_groups, "check_groups", look_at_groups)
+    monkeypatch.setattr(ProblemsSnapshot, "has_red", False)
     for is_strict, expected in ((True, code), (False, 0)):
         given = {"as_json": True, "limit": None, "watch_s": None, "groups_s": 1.0}
         assert await _run_status(ConnectionConfig(), **given, is_strict=is_strict) == expected
 
 
 @pytest.mark.parametrize(
-    ("typed", "seconds"), [([], None), (["--groups", "--json"], USUAL_S), (["--groups", "2m"], 120.0)]
+    ("typed", "seconds"),
+    [([], None), (["--groups", "--json"], DEFAULT_OBSERVATION_S), (["--groups", "2m"], 120.0)],
 )
 def test_the_time_for_groups_may_be_left_out(typed: list[str], seconds: float | None) -> None:
     assert status.make_context("status", ["-b", "one:9092", *typed]).params["groups_s"] == seconds

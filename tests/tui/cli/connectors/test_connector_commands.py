@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.groups.model import GroupDetail, GroupPart
+from ktui.adapters.groups.model import GroupDetail, GroupPartition
 from ktui.tui.cli.connectors.reading import lag_texts
 from tests.adapters.connectors.stub_worker import StubWorker
 
@@ -78,7 +78,7 @@ def test_a_new_one_begins_as_its_file_says(stub: StubWorker, tmp_path: Path) -> 
 
 def test_a_sink_that_has_committed_nothing_has_no_lag() -> None:
     assert lag_texts(GroupDetail("connect-bad", parts=())) == lag_texts(None) == ("-", "-")
-    read = GroupPart("orders", 0, 5, 7, None, lag=2, behind_s=60)
+    read = GroupPartition("orders", 0, 5, 7, None, lag=2, behind_s=60)
     assert lag_texts(GroupDetail("connect-good", parts=(read,))) == ("2", "1m")
 
 

@@ -128,7 +128,7 @@ async def test_the_log_is_read_once_for_each_failure(
         looked_up.append([each.name for each in connectors])
         return tuple(replace(each, since=NOW) for each in connectors)
 
-    monkeypatch.setattr(status_connectors, "with_states_since", with_states_since)
+    monkeypatch.setattr(status_connectors, "load_state_times", with_states_since)
     cluster: Any = SimpleNamespace(
         pool=SimpleNamespace(link=lambda *_, **__: AnsweringLink(), address_of=KnownBrokers().address_of)
     )
@@ -137,8 +137,8 @@ async def test_the_log_is_read_once_for_each_failure(
     for others in ((), (), ("to-gcs",)):
         for name in others:
             stub.put(name, "FAILED")
-        seen = await status_connectors.look_at_connectors(target)
-        seen = await status_connectors.with_members(seen, cluster, small(), dated)
+        seen = await status_connectors.fetch_connector_report(target)
+        seen = await status_connectors.add_cluster_details(seen, cluster, small(), dated)
         assert {each.since for each in seen.failed} == {NOW}
     assert looked_up == [["to-s3"], [], ["to-gcs"]]
 

@@ -12,16 +12,16 @@ import click
 import pytest
 
 from ktui.adapters.changes.change import SubjectKind
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import AuthorizationError, RequestError
-from ktui.tui.cli.exits import Exit
+from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.groups import changing
-from ktui.tui.cli.groups.changing import export_offsets, has_aim, reset_groups, resets_of
+from ktui.tui.cli.groups.changing import build_resets, export_offsets, has_reset_target, reset_groups
 from ktui.tui.cli.printing import print_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_groups import LittleGroups, with_groups
@@ -39,8 +39,8 @@ def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> LittleGroups:
     admin = FakeAdmin()
     made = with_groups(admin)
     made.offsets["audit"] = dict(made.offsets["billing"])
-    paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = Operator(admin, ConnectionConfig(), paths=paths, patience=Patience(0.02, 0.005))
+    paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+    operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.02, 0.005))
 
     async def reached() -> None:
         return None
@@ -57,8 +57,8 @@ def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> LittleGroups:
     "given", [{"to_offset": 0}, {"shift_by": 0}, {"to_latest": True}, {"from_file": "a"}]
 )
 def test_zero_is_an_aim_too(given: dict[str, object]) -> None:
-    assert has_aim({**NOWHERE, **given})
-    assert not has_aim(NOWHERE)
+    assert has_reset_target({**NOWHERE, **given})
+    assert not has_reset_target(NOWHERE)
 
 
 def test_one_aim_only(tmp_path: Path) -> None:
@@ -66,7 +66,7 @@ def test_one_aim_only(tmp_path: Path) -> None:
     file.write_text("orders,0,1\n")
     for given in ({}, {"to_offset": 0, "to_latest": True}, {"from_file": str(file), "to_offset": 0}):
         with pytest.raises(click.UsageError, match="Specify exactly one of"):
-            resets_of(["billing"], **{**NOWHERE, **given})
+            build_resets(["billing"], **{**NOWHERE, **given})
 
 
 async def test_offsets_of_now_and_as_they_would_be(
@@ -75,7 +75,7 @@ async def test_offsets_of_now_and_as_they_would_be(
     groups.members["billing"] = [MEMBER]
     assert await export_offsets(ConnectionConfig(), ["billing"], ["orders:1"]) == 0
     assert capsys.readouterr().out == "orders,1,4\n"
-    changes = resets_of(["audit"], **{**NOWHERE, "to_offset": 4})
+    changes = build_resets(["audit"], **{**NOWHERE, "to_offset": 4})
     assert await reset_groups(ConnectionConfig(), changes, exports=True, executes=False) == 0
     assert capsys.readouterr().out == "orders,0,4\norders,1,4\n"
     assert groups.offsets["audit"] == {("orders", 0): 3, ("orders", 1): 4}
@@ -86,7 +86,7 @@ async def test_offsets_that_are_not_told_are_not_left_out_in_silence(
 ) -> None:
     """Whoever sets them again from the file would lose them."""
     groups.members["billing"], groups.hidden = [MEMBER], {"orders"}
-    assert await export_offsets(ConnectionConfig(), ["audit", "billing"], []) == Exit.REFUSED
+    assert await export_offsets(ConnectionConfig(), ["audit", "billing"], []) == ExitCode.REFUSED
     assert "some offsets of billing are unknown: its committed offsets on orders" in capsys.readouterr().err
     with pytest.raises(
         AuthorizationError, match="The offsets of audit were not exported: you are not authorized"
@@ -105,7 +105,7 @@ async def test_that_some_offsets_may_not_be_told_is_said(
     assert (
         "the export for audit omits any offsets on topics that you are not authorized to describe" in told.err
     )
-    changes = resets_of(["audit"], **{**NOWHERE, "to_offset": 9})
+    changes = build_resets(["audit"], **{**NOWHERE, "to_offset": 9})
     assert await reset_groups(ConnectionConfig(), changes, exports=False, executes=True) == 0
     assert "topics that you are not authorized to describe will not be reset" in capsys.readouterr().err
 
@@ -113,21 +113,21 @@ async def test_that_some_offsets_may_not_be_told_is_said(
 async def test_offsets_that_are_exported_while_they_are_set_can_be_set_again(
     groups: LittleGroups, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
-    changes = resets_of(["audit"], **{**NOWHERE, "to_offset": 9})
+    changes = build_resets(["audit"], **{**NOWHERE, "to_offset": 9})
     assert await reset_groups(ConnectionConfig(), changes, exports=True, executes=True) == 0
     printed = capsys.readouterr()
     assert printed.out == "orders,0,9\norders,1,9\n"
     assert printed.err.startswith("ktui: Reset the offsets of audit")
     saved = tmp_path / "saved.csv"
     saved.write_text(printed.out)
-    (again,) = resets_of(["audit"], **{**NOWHERE, "from_file": str(saved)})
+    (again,) = build_resets(["audit"], **{**NOWHERE, "from_file": str(saved)})
     assert again.listed == {("orders", 0): 9, ("orders", 1): 9}
 
 
 async def test_no_group_is_set_when_one_has_members(
     groups: LittleGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    changes = resets_of(["audit", "billing"], **{**NOWHERE, "to_offset": 9})
+    changes = build_resets(["audit", "billing"], **{**NOWHERE, "to_offset": 9})
     assert await reset_groups(ConnectionConfig(), changes, exports=False, executes=False) == 0
     assert capsys.readouterr().out.splitlines()[:2] == ["audit:", "orders 0   3 → 9   new lag 1"]
     groups.members["billing"] = [MEMBER]
@@ -143,7 +143,7 @@ async def test_no_group_is_set_when_a_guard_refuses_one(
     groups: LittleGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     groups.admin.granted[SubjectKind.GROUP, "billing"] = frozenset({AclOperation.DESCRIBE})
-    changes = resets_of(["audit", "billing"], **{**NOWHERE, "to_offset": 9})
+    changes = build_resets(["audit", "billing"], **{**NOWHERE, "to_offset": 9})
     with pytest.raises(AuthorizationError, match="billing"):
         await reset_groups(ConnectionConfig(), changes, exports=False, executes=True)
     assert groups.offsets["audit"] == {("orders", 0): 3, ("orders", 1): 4}
@@ -157,7 +157,7 @@ async def test_groups_that_are_left_when_one_fails_are_named(
     with pytest.raises(AuthorizationError):
         await reset_groups(
             ConnectionConfig(),
-            resets_of(["audit", "billing"], **{**NOWHERE, "to_offset": 9}),
+            build_resets(["audit", "billing"], **{**NOWHERE, "to_offset": 9}),
             exports=False,
             executes=True,
         )
@@ -179,7 +179,7 @@ async def test_the_offsets_that_are_set_are_those_that_were_printed(
         groups.offsets["audit"] = {("orders", 0): 5, ("orders", 1): 6}
 
     monkeypatch.setattr(changing, "print_lines", print_and_move_on)
-    changes = resets_of(["audit"], **{**NOWHERE, "shift_by": -1})
+    changes = build_resets(["audit"], **{**NOWHERE, "shift_by": -1})
     assert await reset_groups(ConnectionConfig(), changes, exports=True, executes=True) == 0
     assert capsys.readouterr().out == "orders,0,2\norders,1,3\n"
     assert groups.offsets["audit"] == {("orders", 0): 2, ("orders", 1): 3}

@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.groups.model import GroupDetail, GroupListed
+from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.tui.cli.groups import listing
 from ktui.tui.cli.groups import reading as group_reading
 from ktui.tui.cli.groups.listing import list_groups
@@ -20,13 +20,13 @@ from ktui.tui.cli.groups.reading import describe_groups
 from tests.tui.builders import NOW
 from tests.tui.made_up_groups import ARCHIVER, BILLING, LOST, detail, listed, part, view
 
-FAULT = Fault("list of groups", "broker 2", "no response within 5 s", NOW)
+FAULT = ReadFailure("list of groups", "broker 2", "no response within 5 s", NOW)
 
 
 class Reader:
     """Knows the made-up groups."""
 
-    faults: tuple[Fault, ...] = ()
+    faults: tuple[ReadFailure, ...] = ()
     known = view().by_name
     watched_s: float | None = None
 
@@ -34,11 +34,11 @@ class Reader:
         self, pool: object, snapshot: object, *, timeout_s: float, read_habits: object = None
     ) -> None: ...
 
-    async def list_all(self) -> dict[str, GroupListed]:
+    async def list_all(self) -> dict[str, GroupListing]:
         return dict(self.known)
 
     async def details(
-        self, groups: Sequence[GroupListed], *, over_s: float | None = None
+        self, groups: Sequence[GroupListing], *, over_s: float | None = None
     ) -> dict[str, GroupDetail]:
         Reader.watched_s = over_s
         return {"billing": BILLING, "archiver": ARCHIVER}

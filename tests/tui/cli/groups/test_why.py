@@ -47,7 +47,7 @@ def facts(monkeypatch: pytest.MonkeyPatch) -> Callable[[GroupFacts], None]:
                 waits()
                 return seen
 
-        monkeypatch.setattr(why, "Inspection", Inspection)
+        monkeypatch.setattr(why, "GroupInspection", Inspection)
 
     monkeypatch.setattr(why, "open_cluster", open_cluster)
     return put
@@ -55,7 +55,7 @@ def facts(monkeypatch: pytest.MonkeyPatch) -> Callable[[GroupFacts], None]:
 
 async def test_json(capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFacts], None]) -> None:
     facts(STUCK)
-    assert await why.why_group(ConnectionConfig(), "billing", most_s=None, as_json=True) == 0
+    assert await why.diagnose_group(ConnectionConfig(), "billing", most_s=None, as_json=True) == 0
     told = capsys.readouterr()
     assert told.err == "ktui: note: watching the group for up to 55s\n"
     document = json.loads(told.out)
@@ -71,7 +71,7 @@ async def test_json(capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFa
 
 async def test_text(capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFacts], None]) -> None:
     facts(STUCK)
-    await why.why_group(ConnectionConfig(), "billing", most_s=None, as_json=False)
+    await why.diagnose_group(ConnectionConfig(), "billing", most_s=None, as_json=False)
     lines = capsys.readouterr().out.splitlines()
     assert lines[:2] == ["billing  since 1970-01-12T13:45:40.000Z", "  stuck on one record: orders-1 @ 7"]
     assert lines[-1] == "  unknown: the past: needs Read on topic __consumer_offsets"
@@ -81,9 +81,9 @@ async def test_a_group_that_may_have_hidden_offsets_is_refused(
     capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFacts], None]
 ) -> None:
     facts(group(is_partial=True, unknown={"offsets": "needs Describe on Topic"}))
-    assert await why.why_group(ConnectionConfig(), "billing", most_s=None, as_json=True) == 1
+    assert await why.diagnose_group(ConnectionConfig(), "billing", most_s=None, as_json=True) == 1
     assert json.loads(capsys.readouterr().out)["unknown"] == ["offsets: needs Describe on Topic"]
-    assert await why.why_group(ConnectionConfig(), "billing", most_s=None, as_json=False) == 1
+    assert await why.diagnose_group(ConnectionConfig(), "billing", most_s=None, as_json=False) == 1
     assert capsys.readouterr().out.splitlines() == [
         "billing",
         "  The lag is unknown: you are not authorized to describe all of the group's topics.",
@@ -93,12 +93,12 @@ async def test_a_group_that_may_have_hidden_offsets_is_refused(
 
 async def test_no_cause(capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFacts], None]) -> None:
     facts(group(part(end=5, committed=5)))
-    await why.why_group(ConnectionConfig(), "billing", most_s=None, as_json=True)
+    await why.diagnose_group(ConnectionConfig(), "billing", most_s=None, as_json=True)
     assert json.loads(capsys.readouterr().out) == {
         "group": "billing",
         "since": None,
         "causes": [],
         "unknown": [],
     }
-    await why.why_group(ConnectionConfig(), "billing", most_s=None, as_json=False)
+    await why.diagnose_group(ConnectionConfig(), "billing", most_s=None, as_json=False)
     assert capsys.readouterr().out == "billing\n  The group is not lagging.\n"

@@ -10,15 +10,19 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.reassignments.throttle import Throttled
-from ktui.adapters.changes.reassignments.wanted import WantedMoves, parse_moves, parse_partitions
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
+from ktui.adapters.changes.reassignments.wanted import (
+    ReassignmentRequest,
+    parse_assignments,
+    parse_partitions,
+)
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import NONE_TOLD, ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, ClusterSnapshot, ReadFailure
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.tui.cli.partitions import changing as partition_changing
-from ktui.tui.cli.partitions.reading import document, throttle_notes
+from ktui.tui.cli.partitions.reading import reassignments_document, throttle_notes
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster, SlowCluster, with_orders
 from tests.tui.builders import NOW, kraft, partition, topic
@@ -28,8 +32,11 @@ from tests.tui.builders import NOW, kraft, partition, topic
 def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LittleCluster:
     admin = FakeAdmin()
     with_orders(admin)
-    operator = Operator(
-        admin, ConnectionConfig(), paths=Paths(tmp_path / "audit", tmp_path), patience=Patience(0.05, 0.005)
+    operator = ChangeExecutor(
+        admin,
+        ConnectionConfig(),
+        paths=ChangePaths(tmp_path / "audit", tmp_path),
+        patience=WaitPolicy(0.05, 0.005),
     )
     rows = [partition(index, (1, 2), (1, 2)) for index in range(2)]
 
@@ -78,7 +85,7 @@ async def test_leaders_that_may_not_be_seen_are_not_said_to_be_preferred(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     async def snapshot() -> ClusterSnapshot:
-        return kraft([], faults=(Fault(*NONE_TOLD, "needs Describe on Topic", NOW),))
+        return kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
 
     @asynccontextmanager
     async def open_cluster(_target: ConnectionConfig, **_: bool) -> AsyncIterator[SimpleNamespace]:
@@ -100,9 +107,9 @@ async def test_of_told_moves_only_those_of_the_topic_are_made(
     rows = [{"topic": name, "partition": 0, "replicas": [3, 1]} for name in ("orders", "others")]
     file.write_text(json.dumps({"version": 1, "partitions": rows}))
     wanted = (
-        WantedMoves(("orders",), file=str(file))
+        ReassignmentRequest(("orders",), file=str(file))
         if is_in_a_file
-        else WantedMoves(("orders",), moves=("orders:0=3:1", "others:0=3:1"))
+        else ReassignmentRequest(("orders",), moves=("orders:0=3:1", "others:0=3:1"))
     )
     await partition_changing.reassign(ConnectionConfig(), wanted, throttle=None, is_real=True, waits=False)
     assert "Started reassigning 1 partition." in capsys.readouterr().out
@@ -111,11 +118,11 @@ async def test_of_told_moves_only_those_of_the_topic_are_made(
 @pytest.mark.parametrize(
     "wanted",
     [
-        WantedMoves(("Orders",), moves=("orders:0=3:1",)),
-        WantedMoves(("orders", "Orders"), moves=("orders:0=3:1",)),
+        ReassignmentRequest(("Orders",), moves=("orders:0=3:1",)),
+        ReassignmentRequest(("orders", "Orders"), moves=("orders:0=3:1",)),
     ],
 )
-async def test_a_topic_that_no_move_is_about(wanted: WantedMoves) -> None:
+async def test_a_topic_that_no_move_is_about(wanted: ReassignmentRequest) -> None:
     with pytest.raises(ConfigError, match=r"No assignment matches topic Orders.*topics: orders\."):
         await partition_changing.reassign(
             ConnectionConfig(), wanted, throttle=None, is_real=True, waits=False
@@ -131,7 +138,7 @@ def test_an_empty_word_names_no_topic(word: str) -> None:
 
 def test_a_partition_is_moved_once() -> None:
     with pytest.raises(ConfigError, match="orders-0 is assigned twice"):
-        parse_moves(("orders:0=1", "orders:1=1", "orders:0=2"))
+        parse_assignments(("orders:0=1", "orders:1=1", "orders:0=2"))
 
 
 async def test_moves_that_are_not_waited_for_and_refused_in_part_do_not_end_as_done(
@@ -139,7 +146,7 @@ async def test_moves_that_are_not_waited_for_and_refused_in_part_do_not_end_as_d
 ) -> None:
     slow = SlowCluster(cluster.admin, kept={("others", 0)})
     slow.moving = {("others", 0): ((3,), (1,))}
-    wanted = WantedMoves(moves=("orders:0=3:1", "others:0=3:1"))
+    wanted = ReassignmentRequest(moves=("orders:0=3:1", "others:0=3:1"))
     assert (
         await partition_changing.reassign(
             ConnectionConfig(), wanted, throttle=None, is_real=True, waits=False
@@ -156,7 +163,7 @@ async def test_a_file_without_moves_moves_nothing(
 ) -> None:
     file = tmp_path / "moves.json"
     file.write_text('{"version": 1, "partitions": []}')
-    wanted = WantedMoves(file=str(file))
+    wanted = ReassignmentRequest(file=str(file))
     assert (
         await partition_changing.reassign(
             ConnectionConfig(), wanted, throttle=None, is_real=True, waits=False
@@ -167,8 +174,8 @@ async def test_a_file_without_moves_moves_nothing(
 
 
 def test_every_throttle_is_told_and_what_cannot_be_known_of_it() -> None:
-    throttled = Throttled({2: 5000, 1: None}, ("mv",), unread=(3,), down=(4,), damaged={"mv": ",0:1"})
-    assert document((), throttled) == {
+    throttled = ThrottleStatus({2: 5000, 1: None}, ("mv",), unread=(3,), down=(4,), damaged={"mv": ",0:1"})
+    assert reassignments_document((), throttled) == {
         "reassignments": [],
         "throttles": {"1": None, "2": 5000},
         "throttles_not_known": [3, 4],
@@ -181,4 +188,4 @@ def test_every_throttle_is_told_and_what_cannot_be_known_of_it() -> None:
     assert any("could not check whether broker 3 is throttled" in note for note in told)
     assert any("broker 4 is down" in note for note in told)
     assert any("topic mv contains an empty entry (,0:1)" in note for note in told)
-    assert list(throttle_notes(Throttled({}, (), down=(4,)), is_moving=False)) == []
+    assert list(throttle_notes(ThrottleStatus({}, (), down=(4,)), is_moving=False)) == []

@@ -8,14 +8,14 @@ import pytest
 
 from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
+from ktui.adapters.recordings.folders.writer import RecordingDirectory, RecordingRetention
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.tui.application.app import KtuiApp
-from ktui.tui.application.earlier import run_with_its_past
-from ktui.tui.console.past import Past, past_at
+from ktui.tui.application.earlier import run_with_replays
+from ktui.tui.console.past import OpenedRecording, open_recording_at
 from ktui.tui.console.settings import ConsoleSettings
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from tests.adapters.cluster.histories import BEGAN
 from tests.adapters.recordings.shown.recorded_cluster import RecordedCluster, incident
 from tests.tui.cli.test_root import ktui
@@ -25,7 +25,7 @@ from tests.tui.scripted_feed import ScriptedFeed
 def test_a_moment_of_a_folder_is_printed_with_what_was_wrong_with_groups_and_connectors(
     tmp_path: Path,
 ) -> None:
-    incident(tmp_path, store=RecordingFolder(tmp_path / "prod", Keeping()))
+    incident(tmp_path, store=RecordingDirectory(tmp_path / "prod", RecordingRetention()))
     done = ktui("replay", str(tmp_path), "--from", "+45s")
     assert (done.returncode, done.stderr) == (1, ""), "as ktui status does for a task that has failed"
     assert "reports" in done.stdout
@@ -48,12 +48,12 @@ def test_the_console_comes_back_from_its_past_with_the_same_feed(
         shown.append((app.state.player is None, app.page_stack.here.screen, app.state.settings.may_change))
         if len(shown) == 1:
             app.apply_theme("nord")
-            app.state.wanted_past = Past(Player(Recording(tmp_path / "r")))
+            app.state.wanted_past = OpenedRecording(Player(Recording(tmp_path / "r")))
         app.wants_another_cluster = len(shown) < 3
 
     monkeypatch.setattr(KtuiApp, "run", run)
     feed = ScriptedFeed()
-    last = run_with_its_past(KtuiApp(feed, ConsoleSettings("prod", first_screen="groups")))
+    last = run_with_replays(KtuiApp(feed, ConsoleSettings("prod", first_screen="groups")))
     assert shown == [(True, "groups", True), (False, "groups", False), (True, "groups", True)]
     assert (last.state.feed, feed.stopped, last.wants_another_cluster) == (feed, False, False)
     assert last.theme == "nord"
@@ -61,11 +61,14 @@ def test_the_console_comes_back_from_its_past_with_the_same_feed(
 
 def test_the_past_of_another_cluster_at_the_same_address_is_not_shown_as_ours(tmp_path: Path) -> None:
     for cluster_id, now in (("theirs", BEGAN), ("ours", BEGAN + 600)):
-        cluster = RecordedCluster(tmp_path, store=RecordingFolder(tmp_path, Keeping()), now=now)
+        cluster = RecordedCluster(tmp_path, store=RecordingDirectory(tmp_path, RecordingRetention()), now=now)
         cluster.studio.reducer.apply([ClusterIdentified(Stamp(SourceName.POLL, now), cluster_id, None)])
         cluster.second()
         cluster.second()
         cluster.close()
-    assert past_at(tmp_path, "ours", BEGAN + 601, BEGAN + 700, Times()).player.at == BEGAN + 601
+    assert (
+        open_recording_at(tmp_path, "ours", BEGAN + 601, BEGAN + 700, TimeFormatter()).player.at
+        == BEGAN + 601
+    )
     with pytest.raises(ConfigError, match="the recording contains cluster theirs, not this cluster"):
-        past_at(tmp_path, "ours", BEGAN + 1, BEGAN + 700, Times())
+        open_recording_at(tmp_path, "ours", BEGAN + 1, BEGAN + 700, TimeFormatter())

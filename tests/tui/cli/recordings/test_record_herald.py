@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.recordings.recorder import Progress
+from ktui.adapters.recordings.recorder import RecorderProgress
 from ktui.adapters.recordings.writer import RecordingFile
 from ktui.tui.cli.recordings.record import _RecordingReporter
 
@@ -19,7 +19,7 @@ def test_a_login_that_is_not_tried_again_is_told_once(
     file = RecordingFile(tmp_path / "r", limit_bytes=1_000_000)
     herald = _RecordingReporter(file)
     for _ in range(3):
-        herald.update(Progress(0, 0, 0, None), "b1: SASL: refused", has_given_up=True)
+        herald.update(RecorderProgress(0, 0, 0, None), "b1: SASL: refused", has_given_up=True)
     file.close()
     assert told == [
         "b1: SASL: refused; retrying",

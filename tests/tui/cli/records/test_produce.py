@@ -9,16 +9,16 @@ from collections.abc import Iterable
 
 import pytest
 
-from ktui.adapters.changes.operations.produce import Tally
-from ktui.adapters.client.protocol.compression import MOST_INFLATED
+from ktui.adapters.changes.operations.produce import ProduceProgress
+from ktui.adapters.client.protocol.compression import MAX_DECOMPRESSED_BYTES
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.records.writing.lines import JsonLines, TextLines
+from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser
 from ktui.adapters.records.writing.new_records import NewRecord
-from ktui.adapters.records.writing.record_sizes import RecordTooLarge, limit_of
+from ktui.adapters.records.writing.record_sizes import RecordTooLargeError, record_size_limit
 from ktui.tui.cli.records import produce, producing
 from ktui.tui.cli.records.input_lines import InputRecords
-from ktui.tui.cli.records.produce import lines_of
-from ktui.tui.cli.records.written_by import Registry
+from ktui.tui.cli.records.produce import build_line_parser
+from ktui.tui.cli.records.written_by import RegistryOptions
 from ktui.tui.cli.root import command_line
 from ktui.tui.profiles.config import config_path
 from tests.support.patience import PATIENCE_S
@@ -30,14 +30,14 @@ DEFAULTS = {
 
 
 def test_options_become_a_way_to_read_lines() -> None:
-    assert lines_of(**DEFAULTS) == TextLines()  # type: ignore[arg-type]
+    assert build_line_parser(**DEFAULTS) == TextLineParser()  # type: ignore[arg-type]
     given = {**DEFAULTS, "key": "k\udcff", "headers": ("a=1", "a="), "partition": 3}
-    assert lines_of(**given) == TextLines(b"k\xff", None, (("a", b"1"), ("a", b"")), 3)  # type: ignore[arg-type]
-    assert lines_of(**{**DEFAULTS, "key_separator": r"\t", "keep_bytes": True}) == TextLines(  # type: ignore[arg-type]
+    assert build_line_parser(**given) == TextLineParser(b"k\xff", None, (("a", b"1"), ("a", b"")), 3)  # type: ignore[arg-type]
+    assert build_line_parser(**{**DEFAULTS, "key_separator": r"\t", "keep_bytes": True}) == TextLineParser(  # type: ignore[arg-type]
         separator=b"\t", keeps_bytes=True
     )
     given = {**DEFAULTS, "as_json": True, "keep_partition": True, "keep_timestamp": True}
-    assert lines_of(**given) == JsonLines(keeps_partition=True, keeps_timestamp=True)  # type: ignore[arg-type]
+    assert build_line_parser(**given) == JsonLineParser(keeps_partition=True, keeps_timestamp=True)  # type: ignore[arg-type]
 
 
 @pytest.mark.parametrize(
@@ -55,7 +55,7 @@ def test_options_become_a_way_to_read_lines() -> None:
 )
 def test_options_that_exclude_each_other(given: dict[str, object]) -> None:
     with pytest.raises(ConfigError):
-        lines_of(**{**DEFAULTS, **given})  # type: ignore[arg-type]
+        build_line_parser(**{**DEFAULTS, **given})  # type: ignore[arg-type]
 
 
 class Chunks:
@@ -77,13 +77,13 @@ async def test_lines_are_found_wherever_the_pieces_end() -> None:
     expected = [b"one", b"two", b"", b"four\xff", b"last"]
     for size in range(1, len(text) + 1):
         pieces = [text[at : at + size] for at in range(0, len(text), size)]
-        assert await values(InputRecords(TextLines(), Chunks(pieces))) == expected
-    assert await values(InputRecords(TextLines(), Chunks([b"one\n"]))) == [b"one"]
-    assert await values(InputRecords(TextLines(), Chunks([]))) == []
+        assert await values(InputRecords(TextLineParser(), Chunks(pieces))) == expected
+    assert await values(InputRecords(TextLineParser(), Chunks([b"one\n"]))) == [b"one"]
+    assert await values(InputRecords(TextLineParser(), Chunks([]))) == []
 
 
 async def test_numbers_count_lines_that_are_passed_over() -> None:
-    records = InputRecords(JsonLines(), Chunks([b'\n{"value":"a"}\n\n{"value":"b"}']))
+    records = InputRecords(JsonLineParser(), Chunks([b'\n{"value":"a"}\n\n{"value":"b"}']))
     assert [r.number async for r in records if r is not None] == [2, 4]
 
 
@@ -96,7 +96,7 @@ async def test_a_signal_that_ends_the_input_is_handled_before_the_truncated_last
         return chunks.pop() if chunks else b""
 
     async def consume() -> None:
-        async for record in InputRecords(TextLines(), read):
+        async for record in InputRecords(TextLineParser(), read):
             if record is not None:
                 seen.append(record.value)
                 time.sleep(0.05)  # noqa: ASYNC251 - the loop is busy while the signal and the end of input arrive
@@ -111,10 +111,12 @@ async def test_a_signal_that_ends_the_input_is_handled_before_the_truncated_last
 
 
 async def test_no_more_is_read_of_a_line_than_a_record_may_have() -> None:
-    pieces = iter([b"one\n", *[b"x" * (MOST_INFLATED * 3 // 5)] * 9])
-    records = InputRecords(TextLines(), lambda _: next(pieces), Tally(limit=limit_of("t", 100, 0)))
+    pieces = iter([b"one\n", *[b"x" * (MAX_DECOMPRESSED_BYTES * 3 // 5)] * 9])
+    records = InputRecords(
+        TextLineParser(), lambda _: next(pieces), ProduceProgress(limit=record_size_limit("t", 100, 0))
+    )
     with pytest.raises(
-        RecordTooLarge,
+        RecordTooLargeError,
         match=r"^line 2: a line of more than 67,108,868 bytes is too large: t accepts at most 100 ",
     ):
         await values(records)
@@ -126,7 +128,7 @@ async def test_a_long_line_is_not_copied_for_each_of_its_pieces() -> None:
     """That took half a minute."""
     pieces = [b"x" * 16_384] * 2_000
     before = time.process_time()
-    (value,) = await values(InputRecords(TextLines(), Chunks(pieces)))
+    (value,) = await values(InputRecords(TextLineParser(), Chunks(pieces)))
     assert len(value or b"") == 32_768_000
     assert time.process_time() - before < 10
 
@@ -142,7 +144,7 @@ async def test_tells_when_nothing_is_waiting() -> None:
     seen = asyncio.Queue[NewRecord | None]()
 
     async def gather() -> None:
-        async for record in InputRecords(TextLines(), read):
+        async for record in InputRecords(TextLineParser(), read):
             await seen.put(record)
 
     gathering = asyncio.create_task(gather())
@@ -166,7 +168,7 @@ async def test_a_stream_that_cannot_be_read() -> None:
         raise OSError(5, "Input/output error")
 
     with pytest.raises(ConfigError, match="cannot read standard input"):
-        await values(InputRecords(TextLines(), read))
+        await values(InputRecords(TextLineParser(), read))
 
 
 @pytest.mark.parametrize(
@@ -184,19 +186,19 @@ def test_only_a_registry_that_was_typed_is_written_by(
     config_path().parent.mkdir(parents=True)
     config_path().write_text("[profiles.a]\nbootstrap_servers = 'h:1'\nschema_registry = 'http://r:3'\n")
     monkeypatch.setenv("KTUI_SCHEMA_REGISTRY", "http://r:4")
-    asked: list[Registry | None] = []
+    asked: list[RegistryOptions | None] = []
 
-    def write(*_: object, by: Registry | None, **others: object) -> None:
+    def write(*_: object, by: RegistryOptions | None, **others: object) -> None:
         asked.append(by)
 
     monkeypatch.setattr(producing, "produce_lines", write)
     monkeypatch.setattr(produce, "run_command", lambda work: work())
     command_line().main(words, standalone_mode=False)
-    assert asked == [None if url is None else Registry(url)]
+    assert asked == [None if url is None else RegistryOptions(url)]
 
 
 def test_a_marker_stands_for_null() -> None:
-    lines = lines_of(**{**DEFAULTS, "key_separator": ":", "null_marker": "null"})  # type: ignore[arg-type]
+    lines = build_line_parser(**{**DEFAULTS, "key_separator": ":", "null_marker": "null"})  # type: ignore[arg-type]
     assert [lines.parse_line(line, 1) for line in (b"null:nulls", b"k:null")] == [
         NewRecord(b"nulls", None),
         NewRecord(None, b"k"),

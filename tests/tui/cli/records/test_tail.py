@@ -8,12 +8,18 @@ from click.testing import CliRunner
 
 from ktui.adapters.common.decoded_text import TextForm
 from ktui.adapters.records.filters.conditions import KeyIs
-from ktui.adapters.records.tail_spec import POLITE_BYTES_PER_S, Isolation, TailSpec
-from ktui.adapters.records.tail_start import EARLIEST, LATEST, Back, Offset, Since
-from ktui.adapters.records.tail_view import Counts, Evidence, PartitionPlace, StopReason, TailSnapshot
+from ktui.adapters.records.tail_spec import DEFAULT_BYTES_PER_S, Isolation, TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, LATEST, LastRecords, Offset, Since
+from ktui.adapters.records.tail_view import (
+    PartitionerEvidence,
+    PartitionPosition,
+    StopReason,
+    TailCounts,
+    TailSnapshot,
+)
 from ktui.tui.cli.records import tail_json, tail_text
-from ktui.tui.cli.records.tail import spec_of, tail
-from ktui.tui.cli.records.tailing import moments_understood
+from ktui.tui.cli.records.tail import build_tail_spec, tail
+from ktui.tui.cli.records.tailing import time_range_notes
 from tests.support.records import record
 
 DEFAULTS: dict[str, Any] = {
@@ -33,25 +39,25 @@ DEFAULTS: dict[str, Any] = {
 
 
 def spec(**given: Any) -> TailSpec:
-    return spec_of(**{**DEFAULTS, **given})
+    return build_tail_spec(**{**DEFAULTS, **given})
 
 
 def test_defaults() -> None:
     plain, following = spec(), spec(follows=True)
     assert (plain.start, plain.bytes_per_s, plain.follows) == (EARLIEST, None, False)
-    assert (following.start, following.bytes_per_s) == (LATEST, POLITE_BYTES_PER_S)
+    assert (following.start, following.bytes_per_s) == (LATEST, DEFAULT_BYTES_PER_S)
     assert plain.filter.matches_all
     assert plain.isolation is Isolation.READ_COMMITTED
 
 
 def test_each_time_that_was_typed_is_told_with_its_zone() -> None:
     typed = spec(start="2026-01-31 12:00", where=("time>=2026-01-31 13:00+01:00 time<2026-02-01",))
-    assert list(moments_understood(typed)) == [
+    assert list(time_range_notes(typed)) == [
         "reading from 2026-01-31 12:00:00 UTC",
         "showing records at or after 2026-01-31 12:00:00 UTC",
         "showing records before 2026-02-01 00:00:00 UTC",
     ]
-    assert list(moments_understood(spec(start="-5"))) == []
+    assert list(time_range_notes(spec(start="-5"))) == []
 
 
 def test_options() -> None:
@@ -67,7 +73,7 @@ def test_options() -> None:
         follows=True,
         isolation="read_uncommitted",
     )
-    assert given.start == Back(10)
+    assert given.start == LastRecords(10)
     assert given.filter.exact_key == b"\0\0\0\5"
     assert given.filter.conditions[0] == KeyIs(b"\0\0\0\5")
     assert len(given.filter.conditions) == 3
@@ -142,11 +148,11 @@ def test_lines_are_safe_and_fit() -> None:
 
 
 def view(**given: Any) -> TailSnapshot:
-    places = tuple(PartitionPlace(index, 0, 10, 10, is_read=index == 4) for index in range(6))
+    places = tuple(PartitionPosition(index, 0, 10, 10, is_read=index == 4) for index in range(6))
     whole: dict[str, Any] = {
         "spec": TailSpec("orders"),
-        "counts": Counts(seen=1_000, matched=3, shown=3, bytes=5_000),
-        "evidence": Evidence("murmur2", 600, 550, 4),
+        "counts": TailCounts(seen=1_000, matched=3, shown=3, bytes=5_000),
+        "evidence": PartitionerEvidence("murmur2", 600, 550, 4),
         "places": places,
         "stopped": StopReason.END,
         "sentence": "All records were read.",
@@ -167,15 +173,22 @@ def test_the_summary_as_json() -> None:
     assert tail_json.summary_document(since, StopReason.END)["from"] == "2025-11-23T13:00:00.000Z"
     assert told["partitions"] == 6
     assert (told["partitioner"], told["samples"], told["complete"]) == ("murmur2", 600, False)
-    assert tail_json.summary_document(view(evidence=Evidence()), StopReason.MAX)["complete"] is True
+    assert (
+        tail_json.summary_document(view(evidence=PartitionerEvidence()), StopReason.MAX)["complete"] is True
+    )
 
 
 def test_the_summary_for_people() -> None:
-    assert tail_text.summary(view(), StopReason.END) == (
+    assert tail_text.tail_summary(view(), StopReason.END) == (
         "scanned 1,000, matched 3, 1 of 6 partitions: 4 (murmur2 inferred from 600 samples; use "
         "--all-partitions to be certain), 5,000 bytes. All records were read."
     )
-    other = view(counts=Counts(lost=7), evidence=Evidence(why_all="few keys"), stopped=None, sentence=None)
-    assert tail_text.summary(other, StopReason.INTERRUPT) == (
+    other = view(
+        counts=TailCounts(lost=7),
+        evidence=PartitionerEvidence(why_all="few keys"),
+        stopped=None,
+        sentence=None,
+    )
+    assert tail_text.tail_summary(other, StopReason.INTERRUPT) == (
         "scanned 0, matched 0, lost 7, 1 of 6 partitions (few keys), 0 bytes. Interrupted."
     )

@@ -17,16 +17,21 @@ from ktui.adapters.sandbox import locked_jars
 from ktui.adapters.sandbox.artifacts import downloads as jars
 from ktui.adapters.sandbox.layout import default_data_dir, new_state, ports_needed
 from ktui.adapters.sandbox.nodes.processes import identify
-from ktui.adapters.sandbox.spec import Mode, SandboxSpec
-from ktui.adapters.sandbox.state import Process, SandboxState, load_state, save_state
-from ktui.tui.cli.sandboxes.choice import Asked, asked_spec, the_one_with, to_look_at
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.state import ProcessIdentity, SandboxState, load_state, save_state
+from ktui.tui.cli.sandboxes.choice import (
+    SandboxOptions,
+    build_sandbox_spec,
+    find_sandbox_with_node,
+    sandboxes_to_show,
+)
 from ktui.tui.cli.sandboxes.commands import sandbox
 
-GONE = Process(pid=2**22 + 1, started="never")
+GONE = ProcessIdentity(pid=2**22 + 1, started="never")
 
 
 def put(
-    mode: Mode,
+    mode: SandboxMode,
     folder: Path | None = None,
     *,
     running: bool = False,
@@ -49,57 +54,69 @@ def quiet(_: str) -> None:
 
 
 def test_by_default_three_brokers_on_kraft() -> None:
-    spec = asked_spec(Asked())
-    assert (spec.mode, spec.brokers, spec.coordinators) == (Mode.KRAFT, 3, 3)
-    assert spec.data_dir == default_data_dir(Mode.KRAFT)
-    assert asked_spec(Asked(mode="zookeeper")).coordinators == 1
+    spec = build_sandbox_spec(SandboxOptions())
+    assert (spec.mode, spec.brokers, spec.coordinators) == (SandboxMode.KRAFT, 3, 3)
+    assert spec.data_dir == default_data_dir(SandboxMode.KRAFT)
+    assert build_sandbox_spec(SandboxOptions(mode="zookeeper")).coordinators == 1
 
 
 def test_what_is_not_said_is_as_it_was() -> None:
-    put(Mode.KRAFT)
-    spec = asked_spec(Asked(brokers=5))
+    put(SandboxMode.KRAFT)
+    spec = build_sandbox_spec(SandboxOptions(brokers=5))
     assert (spec.brokers, spec.coordinators, dict(spec.properties)) == (5, 1, {"a.b": "c"})
-    assert dict(asked_spec(Asked(properties=("d=e = f",))).properties) == {"d": "e = f"}
+    assert dict(build_sandbox_spec(SandboxOptions(properties=("d=e = f",))).properties) == {"d": "e = f"}
 
 
 def test_a_version_is_kept_and_brings_its_mode_along() -> None:
-    assert (asked_spec(Asked(kafka_version="2.4")).mode, asked_spec(Asked(kafka_version="3.6")).mode) == (
-        Mode.ZOOKEEPER,
-        Mode.KRAFT,
+    assert (
+        build_sandbox_spec(SandboxOptions(kafka_version="2.4")).mode,
+        build_sandbox_spec(SandboxOptions(kafka_version="3.6")).mode,
+    ) == (
+        SandboxMode.ZOOKEEPER,
+        SandboxMode.KRAFT,
     )
-    put(Mode.ZOOKEEPER, kafka_version="2.8.2")
-    assert asked_spec(Asked(mode="zookeeper")).kafka_version == "2.8.2"
-    assert asked_spec(Asked(mode="zookeeper", kafka_version="3.9")).kafka_version == "3.9.2"
-    assert asked_spec(Asked()).kafka_version is None
+    put(SandboxMode.ZOOKEEPER, kafka_version="2.8.2")
+    assert build_sandbox_spec(SandboxOptions(mode="zookeeper")).kafka_version == "2.8.2"
+    assert build_sandbox_spec(SandboxOptions(mode="zookeeper", kafka_version="3.9")).kafka_version == "3.9.2"
+    assert build_sandbox_spec(SandboxOptions()).kafka_version is None
 
 
 def test_the_mode_of_a_folder_is_kept_where_the_version_has_it(tmp_path: Path) -> None:
     folder = tmp_path / "z"
-    put(Mode.ZOOKEEPER, folder)
-    assert asked_spec(Asked(data_dir=folder, kafka_version="3.6")).mode is Mode.ZOOKEEPER
-    assert asked_spec(Asked(data_dir=folder, kafka_version="4.0")).mode is Mode.KRAFT
+    put(SandboxMode.ZOOKEEPER, folder)
+    assert (
+        build_sandbox_spec(SandboxOptions(data_dir=folder, kafka_version="3.6")).mode is SandboxMode.ZOOKEEPER
+    )
+    assert build_sandbox_spec(SandboxOptions(data_dir=folder, kafka_version="4.0")).mode is SandboxMode.KRAFT
 
 
 @pytest.mark.parametrize("text", ["foo", "=bar", "a b=c", ""])
 def test_a_property_without_a_name_or_value_is_refused(text: str) -> None:
     with pytest.raises(click.UsageError, match="expected name=value"):
-        asked_spec(Asked(properties=(text,)))
+        build_sandbox_spec(SandboxOptions(properties=(text,)))
 
 
 def test_the_running_one_is_meant() -> None:
-    put(Mode.KRAFT)
-    put(Mode.ZOOKEEPER, running=True)
-    assert [box.status().mode for box in to_look_at(Asked(), quiet)] == [Mode.ZOOKEEPER]
-    assert the_one_with(Asked(), "broker-1", quiet).status().mode is Mode.ZOOKEEPER
+    put(SandboxMode.KRAFT)
+    put(SandboxMode.ZOOKEEPER, running=True)
+    assert [box.status().mode for box in sandboxes_to_show(SandboxOptions(), quiet)] == [
+        SandboxMode.ZOOKEEPER
+    ]
+    assert find_sandbox_with_node(SandboxOptions(), "broker-1", quiet).status().mode is SandboxMode.ZOOKEEPER
 
 
 def test_a_name_in_both_needs_a_mode() -> None:
-    put(Mode.KRAFT, running=True)
-    put(Mode.ZOOKEEPER, running=True)
+    put(SandboxMode.KRAFT, running=True)
+    put(SandboxMode.ZOOKEEPER, running=True)
     with pytest.raises(click.UsageError, match="--mode kraft or --mode zookeeper"):
-        the_one_with(Asked(), "broker-1", quiet)
-    assert the_one_with(Asked(), "controller-101", quiet).status().mode is Mode.KRAFT
-    assert the_one_with(Asked(mode="zookeeper"), "broker-1", quiet).status().mode is Mode.ZOOKEEPER
+        find_sandbox_with_node(SandboxOptions(), "broker-1", quiet)
+    assert (
+        find_sandbox_with_node(SandboxOptions(), "controller-101", quiet).status().mode is SandboxMode.KRAFT
+    )
+    assert (
+        find_sandbox_with_node(SandboxOptions(mode="zookeeper"), "broker-1", quiet).status().mode
+        is SandboxMode.ZOOKEEPER
+    )
 
 
 def test_without_a_sandbox_everything_has_an_answer() -> None:
@@ -115,7 +132,7 @@ def test_without_a_sandbox_everything_has_an_answer() -> None:
 
 
 def test_status_shows_every_node(tmp_path: Path) -> None:
-    put(Mode.ZOOKEEPER, tmp_path / "z", running=True)
+    put(SandboxMode.ZOOKEEPER, tmp_path / "z", running=True)
     shown = CliRunner().invoke(sandbox, ["status", "--data-dir", str(tmp_path / "z")]).stdout
     assert f"broker-1     running  127.0.0.1:20000  pid {os.getpid()}" in shown
     assert "broker-2     stopped  127.0.0.1:20001" in shown
@@ -123,7 +140,7 @@ def test_status_shows_every_node(tmp_path: Path) -> None:
 
 
 def test_the_document_of_status(tmp_path: Path) -> None:
-    put(Mode.KRAFT, tmp_path / "k", running=True)
+    put(SandboxMode.KRAFT, tmp_path / "k", running=True)
     document = json.loads(
         CliRunner().invoke(sandbox, ["status", "--json", "--data-dir", str(tmp_path / "k")]).stdout
     )
@@ -139,7 +156,7 @@ def test_the_document_of_status(tmp_path: Path) -> None:
 
 
 def test_options_count_before_and_after_the_command(tmp_path: Path) -> None:
-    put(Mode.ZOOKEEPER, tmp_path / "z")
+    put(SandboxMode.ZOOKEEPER, tmp_path / "z")
     runner = CliRunner()
     before = runner.invoke(sandbox, ["--data-dir", str(tmp_path / "z"), "status"]).stdout
     after = runner.invoke(sandbox, ["status", "--data-dir", str(tmp_path / "z")]).stdout
@@ -151,7 +168,7 @@ def test_what_a_ktui_that_is_gone_left_running_is_named(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     folder = tmp_path / "k"
-    state = put(Mode.KRAFT, folder, running=True)
+    state = put(SandboxMode.KRAFT, folder, running=True)
     save_state(folder, replace(state, owner=GONE))
     with pytest.raises(SystemExit) as ended:
         sandbox.main(["status", "--data-dir", str(folder)])

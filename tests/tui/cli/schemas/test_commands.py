@@ -10,7 +10,7 @@ from pathlib import Path
 import click
 import pytest
 
-from ktui.adapters.schemas.subjects import Version
+from ktui.adapters.schemas.subjects import SchemaVersion
 from ktui.tui.cli.schemas.reading import schema_lines
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.schemas.living_registry import LivingRegistry
@@ -77,7 +77,7 @@ def test_names_are_one_question(stub: StubRegistry) -> None:
 
 def test_numbers_of_a_schema_are_shown_as_they_were_registered() -> None:
     """The file is registered again somewhere, and would be another schema."""
-    version = Version("s", 1, 1, "JSON", '{"maximum":12345678901234567.89,"default":1.10}')
+    version = SchemaVersion("s", 1, 1, "JSON", '{"maximum":12345678901234567.89,"default":1.10}')
     assert list(schema_lines(version, is_coloured=False)) == [
         "{",
         '  "maximum": 12345678901234567.89,',
@@ -104,7 +104,7 @@ def test_a_schema_is_shown_ready_for_a_file(stub: StubRegistry) -> None:
 def test_a_schema_has_colours_at_a_terminal() -> None:
     text = '{"name": "Ord\\u001b[2Jer", "size": 5}'
     plain, coloured = (
-        list(schema_lines(Version("order", 1, 1, "AVRO", text), is_coloured=is_coloured))
+        list(schema_lines(SchemaVersion("order", 1, 1, "AVRO", text), is_coloured=is_coloured))
         for is_coloured in (False, True)
     )
     assert [click.unstyle(line) for line in coloured] == plain

@@ -36,7 +36,7 @@ async def test_the_document_holds_a_value_as_it_is(
         yield SimpleNamespace(operator=SimpleNamespace(admin=admin), snapshot=snapshot)
 
     monkeypatch.setattr(config_reading, "open_cluster", open_cluster)
-    await config_reading.get(
+    await config_reading.show_configs(
         ConnectionConfig(),
         ConfigOwner.topic("orders"),
         ("note",),

@@ -14,25 +14,25 @@ import click
 import pytest
 
 from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
-from ktui.adapters.changes.operator import Operator, Paths
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.cluster.model import ClusterSnapshot, Fault, Mode, Sizes
-from ktui.adapters.cluster.partitions import Partition, table_of
+from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode, ReadFailure
+from ktui.adapters.cluster.partitions import Partition, build_table
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
-from ktui.adapters.common.errors import ConfigError, GuardRefused, NoResponseError, RequestError
+from ktui.adapters.common.errors import ConfigError, GuardError, NoResponseError, RequestError
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.tui.cli.changes import run_change
-from ktui.tui.cli.changes.change_command import values_given
+from ktui.tui.cli.changes.change_command import parse_field_values
 from ktui.tui.cli.topics import changing as topic_changing
 from ktui.tui.cli.topics import reading as topic_reading
 from ktui.tui.cli.topics.changing import delete_topics
 from ktui.tui.cli.topics.commands import create_topic
-from ktui.tui.cli.topics.reading import ListQuestion, describe_topics, list_topics
+from ktui.tui.cli.topics.reading import TopicListOptions, describe_topics, list_topics
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.support.patience import PROCESS_PATIENCE_S
 
@@ -41,7 +41,7 @@ ID = bytes(range(16))
 
 
 def rows(*isrs: tuple[int, ...], leaderless: tuple[int, ...] = ()) -> bytes:
-    return table_of(
+    return build_table(
         Partition(index, -1 if index in leaderless else 1, 4, (1, 2, 3), isr, (), -1)
         for index, isr in enumerate(isrs)
     )
@@ -58,14 +58,14 @@ SNAPSHOT = ClusterSnapshot(
     mode=Mode.KRAFT,
     topics=TopicMap.of(TOPICS),
     is_loaded=True,
-    sizes=Sizes(by_topic={"orders": 5000}),
-    faults=(Fault("log dirs", "broker 3", "needs Describe on Cluster", 1.5),),
+    sizes=DiskSizes(by_topic={"orders": 5000}),
+    faults=(ReadFailure("log dirs", "broker 3", "needs Describe on Cluster", 1.5),),
 )
 
 
 @dataclass
 class FakeCluster:
-    operator: Operator
+    operator: ChangeExecutor
     pool: object = None
     snapshots: int = 0
 
@@ -89,10 +89,10 @@ def stage(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Stage:
 
     @asynccontextmanager
     async def open_cluster(target: ConnectionConfig, **_: bool) -> AsyncIterator[FakeCluster]:
-        paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-        patience = Patience(0.05, 0.005)
+        paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+        patience = WaitPolicy(0.05, 0.005)
         yield FakeCluster(
-            Operator(made.admin, target, paths=paths, patience=patience, snapshot=lambda: SNAPSHOT)
+            ChangeExecutor(made.admin, target, paths=paths, patience=patience, snapshot=lambda: SNAPSHOT)
         )
 
     for module in (run_change, topic_changing, topic_reading):
@@ -101,7 +101,7 @@ def stage(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Stage:
 
 
 async def test_list_as_json(stage: Stage, capsys: pytest.CaptureFixture[str]) -> None:
-    assert await list_topics(stage.target, ListQuestion(as_json=True)) == 0
+    assert await list_topics(stage.target, TopicListOptions(as_json=True)) == 0
     document = json.loads(capsys.readouterr().out)
     assert [topic["name"] for topic in document["topics"]] == ["__consumer_offsets", "orders", "short"]
     assert document["topics"][1] == {
@@ -128,7 +128,7 @@ async def test_list_as_json(stage: Stage, capsys: pytest.CaptureFixture[str]) ->
 
 
 async def test_list_for_people(stage: Stage, capsys: pytest.CaptureFixture[str]) -> None:
-    assert await list_topics(stage.target, ListQuestion(exclude_internal=True)) == 0
+    assert await list_topics(stage.target, TopicListOptions(exclude_internal=True)) == 0
     told = capsys.readouterr()
     assert told.out.splitlines() == [
         "TOPIC   PARTITIONS  RF  MIN ISR  SIZE  HEALTH",
@@ -142,21 +142,21 @@ async def test_list_for_people(stage: Stage, capsys: pytest.CaptureFixture[str])
     ("question", "found"),
     [
         (
-            ListQuestion(under_replicated=True),
+            TopicListOptions(under_replicated=True),
             [("short", 3), ("short", 1), ("short", 2), ("__consumer_offsets", 0)],
         ),
         (
-            ListQuestion(under_replicated=True, exclude_internal=True),
+            TopicListOptions(under_replicated=True, exclude_internal=True),
             [("short", 3), ("short", 1), ("short", 2)],
         ),
-        (ListQuestion(unavailable=True), [("short", 3)]),
-        (ListQuestion(under_min_isr=True), [("short", 1)]),
-        (ListQuestion(at_min_isr=True), [("short", 2)]),
-        (ListQuestion(at_min_isr=True, under_min_isr=True), [("short", 1), ("short", 2)]),
+        (TopicListOptions(unavailable=True), [("short", 3)]),
+        (TopicListOptions(under_min_isr=True), [("short", 1)]),
+        (TopicListOptions(at_min_isr=True), [("short", 2)]),
+        (TopicListOptions(at_min_isr=True, under_min_isr=True), [("short", 1), ("short", 2)]),
     ],
 )
 async def test_partitions_by_class(
-    stage: Stage, capsys: pytest.CaptureFixture[str], question: ListQuestion, found: list[tuple[str, int]]
+    stage: Stage, capsys: pytest.CaptureFixture[str], question: TopicListOptions, found: list[tuple[str, int]]
 ) -> None:
     await list_topics(stage.target, question)
     lines = capsys.readouterr().out.splitlines()[1:]
@@ -164,7 +164,7 @@ async def test_partitions_by_class(
 
 
 async def test_partitions_by_class_as_json(stage: Stage, capsys: pytest.CaptureFixture[str]) -> None:
-    await list_topics(stage.target, ListQuestion(under_min_isr=True, as_json=True))
+    await list_topics(stage.target, TopicListOptions(under_min_isr=True, as_json=True))
     document = json.loads(capsys.readouterr().out)
     assert [topic["name"] for topic in document["topics"]] == ["short"]
     (problem,) = document["problems"]
@@ -179,7 +179,7 @@ async def fake_details(pool: object, topic: Topic, *, timeout_s: float) -> Topic
     )
     eligible: Mapping[int, tuple[int, ...]] = {0: (2,)}
     return TopicDetails(
-        {0: 0}, {0: 1234}, eligible, configs, (Fault("offsets", "orders, broker 2", "hung", 1.0),)
+        {0: 0}, {0: 1234}, eligible, configs, (ReadFailure("offsets", "orders, broker 2", "hung", 1.0),)
     )
 
 
@@ -227,7 +227,7 @@ async def test_describe_for_people_lets_nothing_through_to_the_terminal(
 async def create(stage: Stage, words: str) -> int:
     """`ktui topic create` with these words."""
     operation, given = CreateTopicOperation(), create_topic.make_context("create", words.split()).params
-    change = operation.build_change(values_given(operation, given))
+    change = operation.build_change(parse_field_values(operation, given))
     return await run_change.change_cluster(stage.target, change, is_tried=given["validate_only"])
 
 
@@ -304,7 +304,7 @@ async def test_delete_without_a_terminal_refuses_all_unless_all_are_confirmed(
     two: Stage, confirmed: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(sys, "stdin", io.StringIO(""))
-    with pytest.raises(GuardRefused, match="Nothing was deleted"):
+    with pytest.raises(GuardError, match="Nothing was deleted"):
         await delete_topics(two.target, ["a", "b"], confirmed)
     assert two.admin.sent == []
 
@@ -325,13 +325,13 @@ async def test_delete_asks_for_each_name_on_a_terminal(
 async def test_one_wrong_name_refuses_all(two: Stage, typed: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sys, "stdin", io.StringIO(typed))
     monkeypatch.setattr(topic_changing, "is_interactive", lambda: True)
-    with pytest.raises(GuardRefused):
+    with pytest.raises(GuardError):
         await delete_topics(two.target, ["a", "b"], [])
     assert two.admin.sent == []
 
 
 async def test_one_protected_topic_refuses_all(two: Stage) -> None:
-    with pytest.raises(GuardRefused, match="b is protected"):
+    with pytest.raises(GuardError, match="b is protected"):
         await delete_topics(ConnectionConfig(protected_topics=("b",)), ["a", "b"], ["a", "b"])
     assert two.admin.sent == []
 

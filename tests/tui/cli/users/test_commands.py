@@ -14,8 +14,8 @@ from typing import Any
 import click
 import pytest
 
-from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.watch import Patience
+from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.watch import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.changes import change_command, run_change
@@ -31,8 +31,8 @@ def users(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> LittleUsers:
     """`ann` has a password for SHA-256."""
     admin = FakeAdmin()
     made = with_users(admin)
-    paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = Operator(admin, ConnectionConfig(), paths=paths, patience=Patience(0.02, 0.005))
+    paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+    operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.02, 0.005))
 
     async def reached() -> None:
         return None

@@ -13,11 +13,18 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity
+from ktui.adapters.problems.model import (
+    Problem,
+    ProblemImpact,
+    ProblemKind,
+    ProblemSubject,
+    Severity,
+    SuggestedAction,
+)
 from ktui.tui.cli.root import command_line
 from ktui.tui.cli.watch import command, running
-from ktui.tui.cli.watch.choice import Chosen
-from ktui.tui.cli.watch.words import annotate
+from ktui.tui.cli.watch.choice import WatchTarget
+from ktui.tui.cli.watch.words import alert_annotations
 from ktui.tui.profiles.config import config_path, read_config
 from tests.support.network.strangers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
@@ -34,7 +41,7 @@ bootstrap_servers = ["127.0.0.1:3"]
 bootstrap_servers = ["127.0.0.1:4"]
 all_clusters = false
 """
-Choose = Callable[..., Sequence[Chosen]]
+Choose = Callable[..., Sequence[WatchTarget]]
 
 
 @pytest.fixture
@@ -42,14 +49,14 @@ def chosen(monkeypatch: pytest.MonkeyPatch) -> Choose:
     """From the words after `ktui` to what would be watched; nothing is connected."""
     config_path().parent.mkdir(parents=True)
     config_path().write_text(CONFIG)
-    found: list[Chosen] = []
+    found: list[WatchTarget] = []
     monkeypatch.setattr(sys, "stdin", sys.stdin)
     monkeypatch.setattr("ktui.tui.cli.log.start_log", lambda *_: None)
-    monkeypatch.setattr("ktui.tui.cli.root.collect_in_short_steps", lambda: None)
+    monkeypatch.setattr("ktui.tui.cli.root.collect_with_short_pauses", lambda: None)
     monkeypatch.setattr(command, "run_command", lambda work: work())
     monkeypatch.setattr(running, "watch", lambda clusters, _: found.extend(clusters))
 
-    def run(*words: str) -> Sequence[Chosen]:
+    def run(*words: str) -> Sequence[WatchTarget]:
         command_line().main(words, standalone_mode=False)
         return found
 
@@ -119,9 +126,13 @@ def test_no_token_stands_in_the_configuration(value: str, tmp_path: Path) -> Non
 
 def test_an_alert_says_what_it_is_what_it_does_and_what_helps() -> None:
     stuck = Problem(
-        Kind.GROUP_STUCK, About(group="a b"), Severity.RED, effect=Effect(records=7), next=Act.WHY
+        ProblemKind.GROUP_STUCK,
+        ProblemSubject(group="a b"),
+        Severity.RED,
+        effect=ProblemImpact(records=7),
+        next=SuggestedAction.WHY,
     )
-    assert annotate("prod eu", stuck) == {
+    assert alert_annotations("prod eu", stuck) == {
         "summary": "group a b is stuck",
         "description": "lag 7",
         "next": "ktui -p 'prod eu' group why 'a b'",
@@ -132,9 +143,9 @@ async def test_a_test_alert_goes_once_to_each_receiver(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "*")
-    clusters = [Chosen(name, pytest.fail) for name in "ab"]
+    clusters = [WatchTarget(name, pytest.fail) for name in "ab"]
     with Webhook() as hook:
-        receivers = running.receivers_of([hook.url, hook.url, f"http://{closed_port()}"], ["false"])
+        receivers = running.create_receivers([hook.url, hook.url, f"http://{closed_port()}"], ["false"])
         codes = [
             await running.send_test_alerts(clusters, some, as_json=True)
             for some in (receivers[:2], receivers[2:])

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import os
 
-from ktui.tui.cli.watch.printer import Printer
+from ktui.tui.cli.watch.printer import BackgroundPrinter
 
 
 def test_lines_wait_in_order_and_those_past_the_limit_are_counted() -> None:
     reading, writing = os.pipe()
-    printer, long = Printer(writing, limit=2), "x" * 1_000_000
+    printer, long = BackgroundPrinter(writing, limit=2), "x" * 1_000_000
     with os.fdopen(reading) as reader:
         assert [printer.print(line) for line in (long, "second", "third", "fourth")] == [0, 0, 0, 0]
         assert [reader.readline(), reader.readline()] == [f"{long}\n", "second\n"]

@@ -6,14 +6,21 @@ import pytest
 
 from ktui.adapters.cluster.disk_sizes import SizeStore
 from ktui.adapters.cluster.events import LogDirsObserved, SourceName, Stamp
-from ktui.adapters.cluster.model import NONE_TOLD, Broker, BrokerState, ClusterSnapshot, DirectoryUse, Fault
-from ktui.tui.text.times import Times
+from ktui.adapters.cluster.model import (
+    NO_TOPICS_RETURNED,
+    Broker,
+    BrokerState,
+    ClusterSnapshot,
+    LogDirUsage,
+    ReadFailure,
+)
+from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.brokers import rows as brokers
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, broker, kraft, small, without_broker_2, zookeeper
 
-UTC = Times(is_utc=True)
+UTC = TimeFormatter(is_utc=True)
 KEYS = [spec.key for spec in brokers.COLUMNS]
 
 
@@ -55,13 +62,13 @@ def test_what_is_not_loaded_is_not_zero() -> None:
 
 
 def test_where_no_topic_may_be_seen_no_count_is_zero() -> None:
-    blind = kraft([], faults=(Fault(*NONE_TOLD, "needs Describe on Topic", NOW),))
+    blind = kraft([], faults=(ReadFailure(*NO_TOPICS_RETURNED, "needs Describe on Topic", NOW),))
     row = shown(blind, 1)
     assert [row[key] for key in ("leaders", "replicas", "out", "skew")] == ["?"] * 4
 
 
 def test_a_disk_one_may_not_ask_for_is_no_unknown_disk() -> None:
-    fault = Fault("log dirs", "broker 1", "needs Describe on Cluster", NOW)
+    fault = ReadFailure("log dirs", "broker 1", "needs Describe on Cluster", NOW)
     snapshot = kraft([], faults=(fault,))
     assert shown(snapshot, 1)["disk"] == "denied"
     assert shown(snapshot, 2)["disk"] == "?"
@@ -84,10 +91,10 @@ def test_hostile_strings_are_made_visible() -> None:
 
 
 def test_volumes_are_counted_once() -> None:
-    same = DirectoryUse("/a", None, 100, 60)
-    assert brokers.disk_of((same, replace(same, path="/b"))) == brokers.Disk(100, 60)
-    assert brokers.disk_of((same, DirectoryUse("/c", None, None, None))) is None
-    assert brokers.disk_of(None) is None
+    same = LogDirUsage("/a", None, 100, 60)
+    assert brokers.total_disk_space((same, replace(same, path="/b"))) == brokers.BrokerDiskSpace(100, 60)
+    assert brokers.total_disk_space((same, LogDirUsage("/c", None, None, None))) is None
+    assert brokers.total_disk_space(None) is None
 
 
 @pytest.mark.parametrize(
@@ -115,7 +122,7 @@ def test_titles_and_the_line_of_controllers() -> None:
 
 
 def test_the_broker_that_holds_most_is_found_where_all_disks_are_equally_full() -> None:
-    store, disk = SizeStore(), (DirectoryUse("/a", None, 100, 30),)
+    store, disk = SizeStore(), (LogDirUsage("/a", None, 100, 30),)
     for id, held in {1: {}, 2: {"a": {0: 100}}, 3: {"a": {0: 100, 1: 200}, "b": {0: 400}}, 4: {}}.items():
         store.take(LogDirsObserved(Stamp(SourceName.POLL, NOW), id, disk, held))
     well = small()

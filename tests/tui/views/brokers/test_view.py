@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.model import Sizes
-from ktui.tui.kinds.brokers import BrokerHere
+from ktui.adapters.cluster.model import DiskSizes
+from ktui.tui.kinds.brokers import SelectedBroker
 from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import console
 
@@ -20,11 +20,11 @@ async def test_the_cursor_seeks_who_left_only_until_a_key_is_pressed(
     async with console(replace(now, brokers=(), brokers_loaded=False)) as ui:
         await ui.press("2", *keys)
         await ui.give(now)
-        assert ui.app.pages.view.current_selection().thing == BrokerHere(chosen)
+        assert ui.app.pages.view.current_selection().thing == SelectedBroker(chosen)
 
 
 async def test_a_broker_opens_on_its_largest_partition() -> None:
-    sizes = Sizes(1, replicas={1: {"orders": {0: 5, 3: 900}}})
+    sizes = DiskSizes(1, replicas={1: {"orders": {0: 5, 3: 900}}})
     async with console(replace(small(), sizes=sizes), first_screen="brokers") as ui:
         await ui.press("enter")
         await ui.until(lambda: ui.lines[4].split()[:3] == ["▌", "orders", "3"])

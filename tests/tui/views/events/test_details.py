@@ -3,17 +3,17 @@ from __future__ import annotations
 from datetime import UTC
 
 from ktui.adapters.cluster.model import Mode
-from ktui.tui.text.times import Times
-from ktui.tui.views.events.details import entry_lines, past_lines, story_lines
-from ktui.tui.views.events.rows import EventLook
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.events.details import earlier_events_hint, entry_lines, event_group_lines
+from ktui.tui.views.events.rows import EventTimeFormat
 from ktui.widgets.text.cells import plain
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 
-LOOK = EventLook(Times(is_utc=True, zone=UTC), 1_041.0)
+LOOK = EventTimeFormat(TimeFormatter(is_utc=True, zone=UTC), 1_041.0)
 
 
 def lines(scripted: ScriptedCluster, height: int) -> list[str]:
-    told = story_lines(scripted.reducer.timeline.view.stories[-1], LOOK, 80, height)
+    told = event_group_lines(scripted.reducer.timeline.view.stories[-1], LOOK, 80, height)
     return [plain(line).rstrip(" ─") for line in told]
 
 
@@ -56,6 +56,6 @@ def test_what_the_table_cuts_stands_whole_below_it() -> None:
 
 
 def test_only_kraft_has_a_past_that_nobody_recorded() -> None:
-    told = {mode: " ".join(map(plain, past_lines(mode, is_recorded=False))) for mode in Mode}
+    told = {mode: " ".join(map(plain, earlier_events_hint(mode, is_recorded=False))) for mode in Mode}
     assert "--metadata-log" in told[Mode.KRAFT]
     assert "--metadata-log" not in told[Mode.ZOOKEEPER]

@@ -7,15 +7,15 @@ import pytest
 
 from ktui.adapters.cluster.events import SourceName, SourceState
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.timeline.story import TimelineView
+from ktui.adapters.timeline.story import TimelineSnapshot
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import SlicedRun, Steps
-from ktui.tui.text.times import Times
-from ktui.tui.views.events.rows import EventLook, EventRows, StorySearch, is_folded, title_line
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.events.rows import EventGroupFilter, EventRows, EventTimeFormat, is_expandable, title_line
 from ktui.widgets.text.cells import plain
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 
-LOOK = EventLook(Times(is_utc=True, zone=UTC), 5_000.0)
+LOOK = EventTimeFormat(TimeFormatter(is_utc=True, zone=UTC), 5_000.0)
 
 
 def eventful(stories: int = 6) -> ScriptedCluster:
@@ -33,8 +33,8 @@ def eventful(stories: int = 6) -> ScriptedCluster:
     return scripted
 
 
-def rows(view: TimelineView, text: str = "", opened: set[int] | None = None) -> EventRows:
-    search = StorySearch(NameFilter(text))
+def rows(view: TimelineSnapshot, text: str = "", opened: set[int] | None = None) -> EventRows:
+    search = EventGroupFilter(NameFilter(text))
     return EventRows(_result(search.select(view, opened or set())), LOOK)
 
 
@@ -87,7 +87,7 @@ def test_a_source_that_is_stale_says_why_in_the_wide_cell() -> None:
 def test_every_row_is_found_again_by_its_key(seed: int) -> None:
     random = Random(seed)
     view = eventful(9).reducer.timeline.view
-    opened = {story.id for story in view if is_folded(story) and random.random() < 0.6}
+    opened = {story.id for story in view if is_expandable(story) and random.random() < 0.6}
     model = rows(view, random.choice(["", "a", "!new"]), opened)
     keys = [model.row(index).key for index in range(model.count)]
     assert len(set(keys)) == model.count
@@ -113,23 +113,23 @@ def test_a_filter_keeps_the_stories_and_entries_that_name_a_topic() -> None:
 
 def test_the_stories_of_one_broker() -> None:
     view = eventful(3).reducer.timeline.view
-    chosen = _result(StorySearch(NameFilter(), broker=2).select(view, set()))
+    chosen = _result(EventGroupFilter(NameFilter(), broker=2).select(view, set()))
     assert [story.id for story in chosen.stories] == [view.stories[0].id]
-    assert _result(StorySearch(NameFilter(), broker=3).select(view, set())).stories == []
+    assert _result(EventGroupFilter(NameFilter(), broker=3).select(view, set())).stories == []
 
 
 def test_the_title_says_how_much_is_kept_and_what_was_dropped() -> None:
-    view = TimelineView(kept=1_204, dropped=3, since=4_000.0)
+    view = TimelineSnapshot(kept=1_204, dropped=3, since=4_000.0)
     assert (
         plain(title_line(view, LOOK.times, LOOK.now))
         == "Events  1,204 changes since 01:06:40  3 older events dropped"
     )
-    assert "not loaded" in plain(title_line(TimelineView(), LOOK.times, LOOK.now))
+    assert "not loaded" in plain(title_line(TimelineSnapshot(), LOOK.times, LOOK.now))
 
 
 def test_a_time_finds_what_began_then_and_a_number_is_no_time() -> None:
     view = eventful(3).reducer.timeline.view
     story = view.stories[-1]
     clock = LOOK.times.clock(story.started_at)
-    assert _result(StorySearch(NameFilter(clock[:8])).select(view, set(), LOOK.times)).stories == [story]
-    assert not _result(StorySearch(NameFilter(clock[:2])).select(view, set(), LOOK.times)).stories
+    assert _result(EventGroupFilter(NameFilter(clock[:8])).select(view, set(), LOOK.times)).stories == [story]
+    assert not _result(EventGroupFilter(NameFilter(clock[:2])).select(view, set(), LOOK.times)).stories

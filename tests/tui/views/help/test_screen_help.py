@@ -6,7 +6,7 @@ from textual.command import CommandPalette
 from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.screens import SCREENS
 from ktui.tui.views.help.view import screen_lines
-from ktui.tui.views.pages import view_of
+from ktui.tui.views.pages import load_view_class
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import small
 from tests.tui.harness import console
@@ -14,7 +14,7 @@ from tests.tui.harness import console
 
 @pytest.mark.parametrize("screen", [screen.name for screen in SCREENS])
 def test_every_screen_says_what_it_answers_in_eighty_columns(screen: str) -> None:
-    page = view_of(screen).ABOUT
+    page = load_view_class(screen).ABOUT
     assert page.answers.endswith(("?", "."))
     assert {name for name, _ in page.next} <= set(BY_NAME)
     for line in screen_lines(page, set(BY_NAME), {}):

@@ -8,27 +8,39 @@ from dataclasses import replace
 import pytest
 from textual.geometry import Size
 
-from ktui.adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, Fault, Sizes
+from ktui.adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, DiskSizes, ReadFailure
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.view import EMPTY_GROUPS
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.book import ProblemBook
-from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.problems.book import ProblemTracker
+from ktui.adapters.problems.model import (
+    Problem,
+    ProblemImpact,
+    ProblemKind,
+    ProblemSubject,
+    Severity,
+    SuggestedAction,
+)
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.busiest import BusyTopic, busiest_topics
 from ktui.adapters.rates.keys import CLUSTER
-from ktui.adapters.rates.view import RatesView
-from ktui.tui.lists.damage import DamageSearch, Loss
-from ktui.tui.lists.slices import at_once
-from ktui.tui.text.times import Times
-from ktui.tui.views.overview.arrangement import arranged
+from ktui.adapters.rates.view import RatesSnapshot
+from ktui.tui.lists.damage import ImpactLevel, ImpactScanner
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.overview.arrangement import lay_out_panels
 from ktui.tui.views.overview.broker_panel import broker_panel
 from ktui.tui.views.overview.event_panel import event_panel
 from ktui.tui.views.overview.facts import OverviewFacts
-from ktui.tui.views.overview.group_panel import ASKED, group_panel, wanted
+from ktui.tui.views.overview.group_panel import MAX_POLLED_GROUPS, group_panel, groups_to_poll
 from ktui.tui.views.overview.health_panel import health_panel
-from ktui.tui.views.overview.largest_topics import largest
-from ktui.tui.views.overview.traffic import busy_panel, chart_panel, curve_of, times_more
+from ktui.tui.views.overview.largest_topics import find_largest_topics
+from ktui.tui.views.overview.traffic import (
+    busiest_topics_panel,
+    chart_panel,
+    message_rate_history,
+    surge_label,
+)
 from ktui.widgets.panels.panel import Panel, PlacedPanel
 from ktui.widgets.text.cells import plain
 from ktui.widgets.text.fitting import cell_width
@@ -47,16 +59,16 @@ from tests.tui.builders import (
 from tests.tui.made_up_groups import detail, listed, part, view
 from tests.tui.made_up_rates import busy, rates
 
-UTC = Times(is_utc=True)
+UTC = TimeFormatter(is_utc=True)
 SIZES = (Size(60, 12), Size(80, 20), Size(120, 36), Size(160, 41), Size(240, 56))
 
 
 def facts(snapshot: ClusterSnapshot, **fields: object) -> OverviewFacts:
     values = {
-        "damage": at_once(DamageSearch().find(snapshot.topics)),
-        "largest": at_once(largest(snapshot.sizes)),
+        "damage": run_steps_sync(ImpactScanner().find(snapshot.topics)),
+        "largest": run_steps_sync(find_largest_topics(snapshot.sizes)),
         "times": UTC,
-        "problems": ProblemWatch().check(snapshot, now=NOW),
+        "problems": ProblemDetector().check(snapshot, now=NOW),
         **fields,
     }
     return OverviewFacts(snapshot, NOW, **values)  # type: ignore[arg-type]
@@ -68,7 +80,7 @@ def lines(panel: Panel) -> list[str]:
 
 def moving(snapshot: ClusterSnapshot) -> OverviewFacts:
     now = busy()
-    busiest = at_once(busiest_topics(now, 30))
+    busiest = run_steps_sync(busiest_topics(now, 30))
     return facts(snapshot, rates=now, busiest=busiest, curve=now.history(CLUSTER, 300))
 
 
@@ -87,7 +99,7 @@ def moving(snapshot: ClusterSnapshot) -> OverviewFacts:
 )
 def test_panels_fill_the_terminal_and_no_two_rows_are_the_same(size: Size, snapshot: ClusterSnapshot) -> None:
     for made in (facts(snapshot), moving(snapshot)):
-        placed = arranged(made, size)
+        placed = lay_out_panels(made, size)
         cells = [(x, y) for each in placed for x in range(*each.region.column_span) for y in spanned(each)]
         assert len(cells) == len(set(cells)), "one panel lies over another"
         assert {y for _, y in cells} == set(range(size.height))
@@ -129,9 +141,9 @@ def test_one_copy_left_is_not_the_same_as_writes_at_risk() -> None:
     last = replace(topic("b", [partition(0, [1, 2], [1])]), settings=replace(risky.settings, min_isr=1))
     fine = replace(topic("c", [partition(0, [1, 2, 3], [1, 3])]), settings=last.settings)
     lost = topic("d", [partition(1, [2], [2], leader=-1)])
-    damage = at_once(DamageSearch().find(kraft([risky, last, fine, lost]).topics))
+    damage = run_steps_sync(ImpactScanner().find(kraft([risky, last, fine, lost]).topics))
     assert {loss: [each.topic.name for each in of] for loss, of in damage.of.items()} == {
-        Loss.WRITES_AT_RISK: ["a"], Loss.LAST_COPY: ["b"], Loss.COPY_MISSING: ["c"], Loss.OFFLINE: ["d"],
+        ImpactLevel.WRITES_AT_RISK: ["a"], ImpactLevel.LAST_COPY: ["b"], ImpactLevel.COPY_MISSING: ["c"], ImpactLevel.OFFLINE: ["d"],
     }  # fmt: skip
 
 
@@ -145,24 +157,24 @@ def test_many_topics_are_counted_where_they_do_not_fit() -> None:
 def test_the_worst_says_what_it_does_and_the_others_have_a_line_each() -> None:
     groups = [
         Problem(
-            Kind.GROUP_BEHIND,
-            About(group=f"g{at}"),
+            ProblemKind.GROUP_BEHIND,
+            ProblemSubject(group=f"g{at}"),
             Severity.AMBER,
-            effect=Effect(records=9 - at),
-            next=Act.WHY,
+            effect=ProblemImpact(records=9 - at),
+            next=SuggestedAction.WHY,
         )
         for at in range(6)
     ]
     stuck = Problem(
-        Kind.GROUP_STUCK,
-        About(group="reports"),
+        ProblemKind.GROUP_STUCK,
+        ProblemSubject(group="reports"),
         Severity.RED,
         NOW - 90,
-        Effect(records=2_593),
-        Act.WHY,
+        ProblemImpact(records=2_593),
+        SuggestedAction.WHY,
         "bad JSON",
     )
-    panel = health_panel(facts(small(), problems=ProblemBook().take([*groups, stuck], (), NOW)), 100)
+    panel = health_panel(facts(small(), problems=ProblemTracker().take([*groups, stuck], (), NOW)), 100)
     assert (plain(panel.title), plain(panel.notes)) == ("✕ group reports is stuck", "ongoing for 1m")
     assert lines(panel) == [
         "lag 2,593",
@@ -176,7 +188,7 @@ def test_the_worst_says_what_it_does_and_the_others_have_a_line_each() -> None:
 
 
 def test_a_cluster_that_does_not_answer_has_the_whole_box() -> None:
-    silence = Fault(*NO_BROKER, "connection refused", NOW - 61, blocks=True)
+    silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 61, blocks=True)
     panel = health_panel(facts(replace(small(), faults=(silence,))), 100)
     assert plain(panel.title) == "✕ All 3 brokers unreachable since 13:58:59"
     assert lines(panel) == [
@@ -223,8 +235,10 @@ def test_long_ids_keep_a_blank_before_the_rack() -> None:
 
 
 def test_disks_one_may_not_ask_for() -> None:
-    faults = tuple(Fault("log dirs", f"broker {at}", "needs Describe on Cluster", NOW) for at in (1, 2, 3))
-    shown = lines(broker_panel(facts(replace(small(), sizes=Sizes(), faults=faults)), 60, 5))
+    faults = tuple(
+        ReadFailure("log dirs", f"broker {at}", "needs Describe on Cluster", NOW) for at in (1, 2, 3)
+    )
+    shown = lines(broker_panel(facts(replace(small(), sizes=DiskSizes(), faults=faults)), 60, 5))
     assert shown[0].endswith("denied")
 
 
@@ -266,16 +280,16 @@ def test_groups_that_are_behind_come_first_then_the_names_of_those_that_keep_up(
     narrow = group_panel(facts(small(), groups=groups), 38, 8)
     assert [plain(row.line).split()[-2:] for row in narrow.rows[:2]] == [["4,000", "2h"], ["50", "1m"]]
     assert all(cell_width(row.line) <= 38 for row in narrow.rows)
-    assert wanted(groups).groups == {"billing", "calm", "report", "unread"}
+    assert groups_to_poll(groups).groups == {"billing", "calm", "report", "unread"}
     many = view(*(listed(f"g{at:04}") for at in range(1_000)))
-    assert len(wanted(many).groups) == ASKED
+    assert len(groups_to_poll(many).groups) == MAX_POLLED_GROUPS
     assert plain(group_panel(facts(small(), groups=many), 70, 8).title) == "Consumer groups  1,000"
 
 
 def test_the_largest_topics() -> None:
-    many = Sizes(1, {f"t{i:05d}": i * GIB for i in range(5_000)})
-    assert at_once(largest(many, 2)) == (("t04999", 4_999 * GIB), ("t04998", 4_998 * GIB))
-    assert at_once(largest(Sizes(1, {"empty": 0}))) == ()
+    many = DiskSizes(1, {f"t{i:05d}": i * GIB for i in range(5_000)})
+    assert run_steps_sync(find_largest_topics(many, 2)) == (("t04999", 4_999 * GIB), ("t04998", 4_998 * GIB))
+    assert run_steps_sync(find_largest_topics(DiskSizes(1, {"empty": 0}))) == ()
 
 
 def test_the_curve_and_the_busiest_with_how_much_they_wrote_before() -> None:
@@ -284,19 +298,23 @@ def test_the_curve_and_the_busiest_with_how_much_they_wrote_before() -> None:
     assert plain(chart.title) == "Messages per second  12.0k"
     assert plain(chart.notes) == "1.6 MiB/s est."
     assert len(chart.rows) == 6
-    assert [line.split()[0] for line in lines(busy_panel(made, 70, 6))] == ["payments", "orders"]
+    assert [line.split()[0] for line in lines(busiest_topics_panel(made, 70, 6))] == ["payments", "orders"]
     grown = BusyTopic("payments", 540.0, 21.4)
-    assert times_more(grown) == "×25"
-    assert times_more(grown._replace(before=400.0)) == times_more(grown._replace(before=None)) == ""
-    assert times_more(grown._replace(before=0.0)) == "new"
+    assert surge_label(grown) == "×25"
+    assert surge_label(grown._replace(before=400.0)) == surge_label(grown._replace(before=None)) == ""
+    assert surge_label(grown._replace(before=0.0)) == "new"
     assert lines(chart_panel(facts(small()), 70, 6)) == ["no data yet"]
-    unanswered = facts(replace(small(), sizes=Sizes()), rates=RatesView(revision=1))
-    assert lines(chart_panel(unanswered, 70, 6)) == lines(busy_panel(unanswered, 70, 6)) == ["no data yet"]
+    unanswered = facts(replace(small(), sizes=DiskSizes()), rates=RatesSnapshot(revision=1))
+    assert (
+        lines(chart_panel(unanswered, 70, 6))
+        == lines(busiest_topics_panel(unanswered, 70, 6))
+        == ["no data yet"]
+    )
 
 
 def test_the_headline_is_what_applications_write() -> None:
     now = rates({"orders": (14.5,) * 4, "__consumer_offsets": (24.0,) * 4, CLUSTER: (38.5,) * 4})
-    chart = chart_panel(facts(small(), rates=now, curve=curve_of(now, ())), 70, 6)
+    chart = chart_panel(facts(small(), rates=now, curve=message_rate_history(now, ())), 70, 6)
     assert plain(chart.title) == "Messages per second  14"
     assert "+24 internal" in plain(chart.notes)
 
@@ -305,9 +323,9 @@ def test_the_curve_stands_still_while_nothing_is_written() -> None:
     first = rates({CLUSTER: (*(50.0,) * 30, *(0.0,) * 12)}, at=NOW)
     later = rates({CLUSTER: (*(50.0,) * 20, *(0.0,) * 22)}, at=NOW + 10)
     again = rates({CLUSTER: (*(50.0,) * 20, *(0.0,) * 21, 3.0)}, at=NOW + 10)
-    drawn = curve_of(first, ())
-    assert curve_of(later, drawn) is drawn
-    assert curve_of(again, drawn) is not drawn
+    drawn = message_rate_history(first, ())
+    assert message_rate_history(later, drawn) is drawn
+    assert message_rate_history(again, drawn) is not drawn
 
 
 def test_what_stopped_and_began_stands_among_what_happened() -> None:

@@ -2,24 +2,26 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui.adapters.cluster.model import ClusterSnapshot, Sizes
-from ktui.tui.views.partitions.changes import first_to_go
+from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes
+from ktui.tui.views.partitions.changes import largest_movable_topic
 from tests.tui.builders import kraft, partition, topic, without_broker_2
 
 
 def holding(**topics: tuple[tuple[int, ...], int]) -> ClusterSnapshot:
     """Of three brokers: the replicas of each topic's one partition, and its bytes on broker 2."""
     made = kraft([topic(name, [partition(0, replicas)]) for name, (replicas, _) in topics.items()])
-    return replace(made, sizes=Sizes(replicas={2: {name: {0: size} for name, (_, size) in topics.items()}}))
+    return replace(
+        made, sizes=DiskSizes(replicas={2: {name: {0: size} for name, (_, size) in topics.items()}})
+    )
 
 
 def test_the_largest_that_another_broker_can_take_goes_first() -> None:
     cluster = holding(everywhere=((1, 2, 3), 900), images=((1, 2), 50), audit=((2,), 7))
-    assert first_to_go(cluster, 2, is_full=False) == ("images", 50)
-    assert first_to_go(without_broker_2(cluster), 2, is_full=True) is None
+    assert largest_movable_topic(cluster, 2, is_full=False) == ("images", 50)
+    assert largest_movable_topic(without_broker_2(cluster), 2, is_full=True) is None
 
 
 def test_a_broker_that_can_be_emptied_is_emptied_unless_its_disk_is_full() -> None:
     cluster = holding(images=((1, 2), 50), audit=((2,), 7))
-    assert first_to_go(cluster, 2, is_full=False) is None
-    assert first_to_go(cluster, 2, is_full=True) == ("images", 50)
+    assert largest_movable_topic(cluster, 2, is_full=False) is None
+    assert largest_movable_topic(cluster, 2, is_full=True) == ("images", 50)

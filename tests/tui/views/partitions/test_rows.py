@@ -7,20 +7,26 @@ import pytest
 from ktui.adapters.cluster.elections import LeaderCandidates
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.partitions import NOT_LOADED, Partition
-from ktui.tui.cells.partition_cells import BrokerStates, ChangedPart, RecentChanges, blame, changed_parts
-from ktui.tui.lists.selection import AllPartitions, PartitionsKept
-from ktui.tui.lists.slices import SlicedRun, at_once
-from ktui.tui.views.partitions.orders import ordered
-from ktui.tui.views.partitions.rows import COLUMNS, PartitionLook, PartitionRows, partition_row
+from ktui.tui.cells.partition_cells import (
+    BrokerStates,
+    ChangedPart,
+    RecentChanges,
+    changed_parts,
+    describe_cause,
+)
+from ktui.tui.lists.selection import AllPartitions, PartitionSelector
+from ktui.tui.lists.slices import SlicedRun, run_steps_sync
+from ktui.tui.views.partitions.orders import sort_partitions
+from ktui.tui.views.partitions.rows import COLUMNS, PartitionRowContext, PartitionRows, partition_row
 from ktui.widgets.text.cells import Tone, as_line, plain
 from tests.tui.builders import broker, kraft, large, partition, small, topic, without_broker_2
 
 STATES = BrokerStates(frozenset({1, 3}))
-LOOK = PartitionLook(STATES)
+LOOK = PartitionRowContext(STATES)
 UNREAD = Partition(0, NOT_LOADED, NOT_LOADED, (), (), (), -1)
 
 
-def texts(row: Partition, look: PartitionLook = LOOK) -> list[str]:
+def texts(row: Partition, look: PartitionRowContext = LOOK) -> list[str]:
     return [plain(cell) for cell in partition_row(topic("orders", [row]), row, look).cells]
 
 
@@ -30,7 +36,7 @@ def test_a_partition_that_is_well() -> None:
 
 def test_replicas_out_of_sync_are_marked_by_whether_their_broker_is_up() -> None:
     assert texts(partition(0, [1, 2, 3], [1]))[3:5] == ["1 2✕ 3!", "1/3"]
-    assert texts(partition(0, [1, 2, 3], [1]), PartitionLook())[3] == "1 2! 3!"
+    assert texts(partition(0, [1, 2, 3], [1]), PartitionRowContext())[3] == "1 2! 3!"
 
 
 def test_no_leader_not_read_and_not_known_look_different() -> None:
@@ -53,7 +59,7 @@ def test_a_partition_of_a_topic_that_is_being_deleted_is_not_called_offline() ->
 
 def test_what_changed_is_marked_in_the_row() -> None:
     changed = RecentChanges({("orders", 0): frozenset({ChangedPart.LEADER})})
-    row = partition_row(topic("orders", 1), partition(0, [1, 2, 3]), PartitionLook(STATES, changed))
+    row = partition_row(topic("orders", 1), partition(0, [1, 2, 3]), PartitionRowContext(STATES, changed))
     assert row.sign == "~"
     assert as_line(row.cells[2])[0].tone is Tone.CHANGED
 
@@ -81,7 +87,7 @@ def test_the_parts_that_differ() -> None:
     ],
 )
 def test_who_is_to_blame(row: Partition, which: PartitionClass, words: str) -> None:
-    assert blame(row, which, STATES) == words
+    assert describe_cause(row, which, STATES) == words
 
 
 def test_brokers_that_are_not_known_are_not_down() -> None:
@@ -107,7 +113,7 @@ def test_two_hundred_thousand_rows_without_a_list_of_rows() -> None:
 )
 def test_orders(column: str, first: tuple[str, int]) -> None:
     topics = without_broker_2(small()).topics
-    found = at_once(ordered(AllPartitions(topics), topics, column, is_reversed=False))
+    found = run_steps_sync(sort_partitions(AllPartitions(topics), topics, column, is_reversed=False))
     assert found.count == 30
     one, index = found.at(0)
     assert (one.name, index) == first
@@ -116,8 +122,8 @@ def test_orders(column: str, first: tuple[str, int]) -> None:
 
 def test_an_order_of_some_of_them_and_what_is_gone_by_then() -> None:
     topics = small().topics
-    some = at_once(PartitionsKept(lambda one: (0,)).select(topics))
-    found = at_once(ordered(some, topics, "epoch", is_reversed=True))
+    some = run_steps_sync(PartitionSelector(lambda one: (0,)).select(topics))
+    found = run_steps_sync(sort_partitions(some, topics, "epoch", is_reversed=True))
     assert found.count == 5
     later = found.over(topics.updated((), ["audit.log"]))
     row = later.row_of(("audit.log", 0))
@@ -127,7 +133,9 @@ def test_an_order_of_some_of_them_and_what_is_gone_by_then() -> None:
 
 def test_the_first_ten_thousand_of_many_in_short_slices() -> None:
     snapshot = kraft(large(5_000, 4).topics)
-    run = SlicedRun(ordered(AllPartitions(snapshot.topics), snapshot.topics, "leader", is_reversed=True))
+    run = SlicedRun(
+        sort_partitions(AllPartitions(snapshot.topics), snapshot.topics, "leader", is_reversed=True)
+    )
     slices = 1
     while not run.run_slice(0.0):
         slices += 1
@@ -146,5 +154,7 @@ def test_an_offline_partition_does_not_need_a_running_stale_replica(
 ) -> None:
     offline = partition(0, [2, 3], isr, leader=-1)
     candidates = {"orders": {0: LeaderCandidates(offline.leader_epoch, eligible, last_known)}}
-    why = blame(offline, PartitionClass.OFFLINE, BrokerStates(frozenset({1, 3}), candidates), "orders")
+    why = describe_cause(
+        offline, PartitionClass.OFFLINE, BrokerStates(frozenset({1, 3}), candidates), "orders"
+    )
     assert why == "needs broker 2; 3 is up but out of sync"

@@ -8,21 +8,21 @@ import pytest
 
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import BrokerState
-from ktui.adapters.problems.model import About, Kind, Problem, Severity
-from ktui.tui.text.times import Times
-from ktui.tui.views.problems.course import SHORTLY_S, course_lines
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.problems.course import LOOKBACK_S, related_event_lines
 from ktui.widgets.text.cells import plain
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, up, without
 from tests.adapters.timeline.test_connector_steps import Watched, sink
 from tests.adapters.timeline.test_incident_store import small_memory
 
-TIMES = Times(is_utc=True, zone=UTC)
-BROKER_2 = Problem(Kind.BROKER_MISSING, About(broker=2), Severity.AMBER, 1_000.0)
+TIMES = TimeFormatter(is_utc=True, zone=UTC)
+BROKER_2 = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=2), Severity.AMBER, 1_000.0)
 
 
 def stuck(since: float | None, **changes: bool) -> Problem:
-    return Problem(Kind.GROUP_STUCK, About(group="reports"), Severity.RED, since, **changes)
+    return Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="reports"), Severity.RED, since, **changes)
 
 
 def after_a_death(source: SourceName = SourceName.POLL) -> ScriptedCluster:
@@ -34,7 +34,7 @@ def after_a_death(source: SourceName = SourceName.POLL) -> ScriptedCluster:
 
 
 def told(scripted: ScriptedCluster, problem: Problem) -> list[str]:
-    lines = course_lines(problem, scripted.reducer.timeline.view, TIMES, 1_041.0, 100)
+    lines = related_event_lines(problem, scripted.reducer.timeline.view, TIMES, 1_041.0, 100)
     return [" ".join(plain(line).rstrip(" ─").split()) for line in lines]
 
 
@@ -73,7 +73,7 @@ def test_what_was_forgotten_for_want_of_memory_is_still_counted() -> None:
 def test_why_a_connector_failed() -> None:
     scripted = Watched(sink("to-s3", "RUNNING"))
     scripted.see(sink("to-s3", "FAILED"))
-    problem = Problem(Kind.TASK_FAILED, About(connector="to-s3"), Severity.RED, 1_001.0)
+    problem = Problem(ProblemKind.TASK_FAILED, ProblemSubject(connector="to-s3"), Severity.RED, 1_001.0)
     (line,) = told(scripted, problem)[1:]
     assert line.endswith("task 0 of to-s3 failed no bucket (LoginException)")
 
@@ -89,7 +89,7 @@ def test_what_happened_shortly_before_is_told_where_a_thing_has_no_story_of_its_
 
 @pytest.mark.parametrize(
     "problem",
-    [stuck(None), stuck(1_010.0, is_at_least=True), stuck(1_010.0 + SHORTLY_S), stuck(900.0)],
+    [stuck(None), stuck(1_010.0, is_at_least=True), stuck(1_010.0 + LOOKBACK_S), stuck(900.0)],
 )
 def test_nothing_is_blamed_that_happened_at_another_time(problem: Problem) -> None:
     assert told(after_a_death(), problem) == []

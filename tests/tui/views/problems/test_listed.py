@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.problems.listed import axis_title, columns
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.tables.table_lines import GUTTER
 from tests.tui.builders import NOW
 
-UTC = Times(is_utc=True)
+UTC = TimeFormatter(is_utc=True)
 
 
 def test_the_axis_says_when_it_begins_also_shortly_after_midnight() -> None:

@@ -3,17 +3,17 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ktui.adapters.cluster.health import PartitionClass
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.tui.cells.partition_cells import BrokerStates
-from ktui.tui.lists.slices import at_once
-from ktui.tui.text.faults import fault_lines, mark_for
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.text.faults import missing_value_text, read_failure_lines
 from ktui.tui.views.problems.rows import (
     COLUMNS,
-    ProblemList,
-    ProblemLook,
-    ProblemRows,
-    ProblemSearch,
+    PartitionProblemContext,
+    PartitionProblemRows,
+    UnhealthyPartitions,
+    UnhealthyPartitionSearch,
 )
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import (
@@ -26,7 +26,7 @@ from tests.tui.builders import (
     without_broker_2,
 )
 
-LOOK = ProblemLook(BrokerStates(frozenset({1, 3})), {("b", 1): NOW - 41}, NOW)
+LOOK = PartitionProblemContext(BrokerStates(frozenset({1, 3})), {("b", 1): NOW - 41}, NOW)
 MIXED = [
     topic("a", [partition(0, [1, 2, 3]), partition(1, [1, 2, 3], [1, 3])], moving=(0,)),
     topic(
@@ -36,8 +36,8 @@ MIXED = [
 ]
 
 
-def find(topics: TopicMap) -> ProblemList:
-    return at_once(ProblemSearch().find(topics))
+def find(topics: TopicMap) -> UnhealthyPartitions:
+    return run_steps_sync(UnhealthyPartitionSearch().find(topics))
 
 
 def test_worst_first_and_moving_apart() -> None:
@@ -54,7 +54,7 @@ def test_worst_first_and_moving_apart() -> None:
 
 
 def test_a_row_says_since_when_and_why() -> None:
-    model = ProblemRows(find(TopicMap.of(MIXED)), LOOK)
+    model = PartitionProblemRows(find(TopicMap.of(MIXED)), LOOK)
     assert [plain(cell) for cell in model.row(0).cells] == [
         "offline", "b", "1", "2✕ 1! 3!", "0/3", "2", "41s", "needs an eligible leader",
     ]  # fmt: skip
@@ -85,10 +85,10 @@ def test_the_worst_ten_thousand() -> None:
 
 
 def test_what_did_not_change_is_not_searched_again() -> None:
-    search = ProblemSearch()
+    search = UnhealthyPartitionSearch()
     topics = without_broker_2(small()).topics
-    first = at_once(search.find(topics))
-    again = at_once(search.find(topics))
+    first = run_steps_sync(search.find(topics))
+    again = run_steps_sync(search.find(topics))
     assert [part for _, found in first.groups for part in found.parts] == [
         part for _, found in again.groups for part in found.parts
     ]
@@ -96,25 +96,25 @@ def test_what_did_not_change_is_not_searched_again() -> None:
 
 def test_what_could_not_be_read_is_a_sentence_each() -> None:
     faults = [
-        Fault("log dirs", "broker 3", "needs Describe on Cluster", NOW - 60),
-        Fault("zookeeper", "z:2181", "connection lost\x1b[2J", NOW - 5, blocks=True),
-        Fault("configs", "broker 1", "did not answer in 2 s", NOW),
+        ReadFailure("log dirs", "broker 3", "needs Describe on Cluster", NOW - 60),
+        ReadFailure("zookeeper", "z:2181", "connection lost\x1b[2J", NOW - 5, blocks=True),
+        ReadFailure("configs", "broker 1", "did not answer in 2 s", NOW),
     ]
-    shown = [plain(line) for line in fault_lines(faults, NOW)]
+    shown = [plain(line) for line in read_failure_lines(faults, NOW)]
     assert shown == [
         "▲ zookeeper, z:2181: connection lost\\x1b[2J  for 5s",
         "▲ 2 more could not be read   press 5 to see all",
     ]
-    assert len(fault_lines(faults, NOW, 3)) == 3
+    assert len(read_failure_lines(faults, NOW, 3)) == 3
 
 
 def test_no_right_is_not_unknown() -> None:
     faults = (
-        Fault("log dirs", "broker 3", "needs Describe on Cluster", NOW),
-        Fault("log dirs", "broker 2", "did not answer in 2 s", NOW),
+        ReadFailure("log dirs", "broker 3", "needs Describe on Cluster", NOW),
+        ReadFailure("log dirs", "broker 2", "did not answer in 2 s", NOW),
     )
     snapshot = kraft([], faults=faults)
-    assert mark_for(snapshot, "log dirs", "broker 3") == "denied"
-    assert mark_for(snapshot, "log dirs", "broker 2") == "?"
-    assert mark_for(snapshot, "log dirs") == "denied"
-    assert mark_for(snapshot, "configs") == "?"
+    assert missing_value_text(snapshot, "log dirs", "broker 3") == "denied"
+    assert missing_value_text(snapshot, "log dirs", "broker 2") == "?"
+    assert missing_value_text(snapshot, "log dirs") == "denied"
+    assert missing_value_text(snapshot, "configs") == "?"

@@ -4,23 +4,23 @@ from dataclasses import replace
 
 from ktui.adapters.cluster.model import (
     NO_BROKER,
-    AskedController,
     ClusterSnapshot,
-    Fault,
+    ControllerProbe,
     Migration,
     Mode,
     QuorumReplica,
+    ReadFailure,
 )
 from ktui.tui.text import quorum_lag
-from ktui.tui.text.times import Times
+from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.brokers import rows as brokers
 from ktui.tui.views.quorum import rows as quorum
-from ktui.widgets.text.cells import Run, Tone, plain
+from ktui.widgets.text.cells import TextRun, Tone, plain
 from tests.tui.builders import NOW, kraft, small, without_broker_2, zookeeper
 from tests.tui.builders import quorum as made
 from tests.tui.states import no_quorum
 
-UTC = Times(is_utc=True)
+UTC = TimeFormatter(is_utc=True)
 BEHIND = kraft([], quorum=made(lag=400, behind_s=90))
 
 
@@ -37,12 +37,12 @@ def test_caught_up_by_age_or_by_records() -> None:
 
 
 def test_the_majority() -> None:
-    assert quorum.majority_sentence(made()).text == "majority caught up: 3 of 3"
+    assert quorum.majority_status(made()).text == "majority caught up: 3 of 3"
     lost = made(behind_s=90)
-    assert quorum.majority_sentence(lost).text == "NO MAJORITY caught up: 0 of 3"
-    assert quorum.majority_sentence(lost).tone is Tone.BAD
+    assert quorum.majority_status(lost).text == "NO MAJORITY caught up: 0 of 3"
+    assert quorum.majority_status(lost).tone is Tone.BAD
     one_left = replace(lost, voters=(replace(lost.voters[0], caught_up_age_s=0.0), *lost.voters[1:]))
-    assert quorum.majority_sentence(one_left).tone is Tone.BAD
+    assert quorum.majority_status(one_left).tone is Tone.BAD
 
 
 def test_voters_then_observers_with_their_lag() -> None:
@@ -60,27 +60,27 @@ def test_a_broker_that_is_gone_is_not_only_behind() -> None:
 
 
 def test_facts_in_kraft() -> None:
-    assert texts(quorum.facts(small(), UTC, NOW)) == [
+    assert texts(quorum.summary_lines(small(), UTC, NOW)) == [
         "Leader      ◆ 101   epoch 7",
         "Quorum      majority caught up: 3 of 3",
         "Committed   up to offset 5,000 (metadata log high watermark)",
         "Metadata    version 4.4-IV2",
     ]
-    assert texts(quorum.facts(replace(small(), mode=Mode.MIGRATING), UTC, NOW))[0].startswith(
+    assert texts(quorum.summary_lines(replace(small(), mode=Mode.MIGRATING), UTC, NOW))[0].startswith(
         "Migrating from ZooKeeper"
     )
 
 
 def test_facts_in_zookeeper_mode() -> None:
-    assert texts(quorum.facts(zookeeper([]), UTC, NOW)) == [
+    assert texts(quorum.summary_lines(zookeeper([]), UTC, NOW)) == [
         "Controller  ◆ 2   epoch 12",
         "Address     10.0.0.12:9092",
         "Since       2026-11-23 13:00:00 UTC",
         "Source      the /controller znode",
     ]
-    assert "has no controller quorum" in quorum.no_rows_sentence(zookeeper([]))
+    assert "has no controller quorum" in quorum.no_quorum_message(zookeeper([]))
     migrating = zookeeper([], mode=Mode.MIGRATING, migration=Migration(101, 1, None, None, (1, 2)))
-    assert "--bootstrap-controller" in quorum.no_rows_sentence(migrating)
+    assert "--bootstrap-controller" in quorum.no_quorum_message(migrating)
 
 
 def test_no_controller_and_why() -> None:
@@ -92,9 +92,9 @@ def test_no_controller_and_why() -> None:
         has_no_controller=True,
         metadata_version=None,
     )
-    assert texts(quorum.facts(lost, UTC, NOW))[0] == "✕ No active controller."
-    assert quorum.no_rows_sentence(lost) == "The quorum state is unknown: no quorum leader."
-    assert quorum.no_rows_sentence(kraft([], quorum=None, brokers_loaded=False)).startswith(
+    assert texts(quorum.summary_lines(lost, UTC, NOW))[0] == "✕ No active controller."
+    assert quorum.no_quorum_message(lost) == "The quorum state is unknown: no quorum leader."
+    assert quorum.no_quorum_message(kraft([], quorum=None, brokers_loaded=False)).startswith(
         "The quorum has not been loaded"
     )
 
@@ -112,13 +112,13 @@ def test_without_a_leader_each_controller_stands_there_by_its_own_word() -> None
 def test_a_silent_voter_is_gone_and_the_facts_say_what_to_start() -> None:
     seen = unheard(small())
     asked = (
-        AskedController(101, "10.0.1.101:9093", True),
-        AskedController(103, "10.0.1.103:9093", False, NOW - 24, "connection refused"),
+        ControllerProbe(101, "10.0.1.101:9093", True),
+        ControllerProbe(103, "10.0.1.103:9093", False, NOW - 24, "connection refused"),
     )
     seen = replace(seen, controllers=asked)
     assert [plain(row.cells[2]) for row in quorum.rows(seen, UTC, NOW)][2] == "down for 24s"
     told = "▲ controller 103 is missing (24s): one more failure loses the quorum.  Next: start controller 103"
-    assert told in texts(quorum.facts(seen, UTC, NOW))
+    assert told in texts(quorum.summary_lines(seen, UTC, NOW))
 
 
 def unheard(snapshot: ClusterSnapshot) -> ClusterSnapshot:
@@ -129,8 +129,8 @@ def unheard(snapshot: ClusterSnapshot) -> ClusterSnapshot:
 
 
 def test_those_behind_in_words() -> None:
-    assert quorum_lag.behind(small()) == ()
-    assert [*map(quorum_lag.behind_words, quorum_lag.behind(BEHIND))] == [
+    assert quorum_lag.lagging_voters(small()) == ()
+    assert [*map(quorum_lag.describe_replica_lag, quorum_lag.lagging_voters(BEHIND))] == [
         "102 lagging 1m, 400 records",
         "103 lagging 1m, 400 records",
     ]
@@ -139,23 +139,25 @@ def test_those_behind_in_words() -> None:
 
 def test_a_controller_that_is_not_heard_of_is_behind_unless_the_leader_is_new() -> None:
     gone = unheard(small())
-    assert [*map(quorum_lag.behind_words, quorum_lag.behind(gone))] == ["103 is not responding"]
+    assert [*map(quorum_lag.describe_replica_lag, quorum_lag.lagging_voters(gone))] == [
+        "103 is not responding"
+    ]
     assert "103 LAGGING" in plain(brokers.controllers_line(gone))
     assert [plain(row.cells[2]) for row in quorum.rows(gone)][2] == "lagging"
     assert gone.controller is not None
     elected = replace(gone, controller=replace(gone.controller, since=NOW - 1))
-    assert quorum_lag.behind(elected) == ()
+    assert quorum_lag.lagging_voters(elected) == ()
 
 
 def test_a_majority_of_voters_that_are_not_known_is_not_called_none() -> None:
     first, *others = made().voters
     silent = [replace(voter, lag_records=None, caught_up_age_s=None) for voter in others]
-    told = quorum.majority_sentence(replace(made(), voters=(first, *silent)))
-    assert told == Run("majority unknown: 1 of 3 confirmed caught up", Tone.WARN)
+    told = quorum.majority_status(replace(made(), voters=(first, *silent)))
+    assert told == TextRun("majority unknown: 1 of 3 confirmed caught up", Tone.WARN)
 
 
 def test_brokers_that_do_not_answer_are_not_said_to_wait() -> None:
-    silence = Fault(*NO_BROKER, "connection refused", NOW - 9, blocks=True)
+    silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 9, blocks=True)
     seen = replace(no_quorum().snapshot, faults=(silence,))
     observers = [row for row in quorum.rows(seen, UTC, NOW) if plain(row.cells[1]) == "observer"]
     assert {(plain(row.cells[2]), plain(row.cells[5])) for row in observers} == {("?", "?"), ("missing", "?")}

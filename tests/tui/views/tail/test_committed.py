@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.records.tail_start import Back, Offset
-from ktui.tui.views.tail.reading import FIRST_BACK
+from ktui.adapters.records.tail_start import LastRecords, Offset
+from ktui.tui.views.tail.reading import INITIAL_OFFSETS_BACK
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.made_up_groups import detail, listed, part, view
@@ -68,5 +68,8 @@ async def test_without_a_committed_offset_the_newest_records_are_shown(tails: Ta
         await _open_group(ui)
         await ui.press("j", "t")
         await ui.until(lambda: tails.count == 1)
-        assert (tails.last.spec.filter.partitions, tails.last.spec.start) == ({1}, Back(FIRST_BACK))
+        assert (tails.last.spec.filter.partitions, tails.last.spec.start) == (
+            {1},
+            LastRecords(INITIAL_OFFSETS_BACK),
+        )
         assert screen_of(ui).lines.is_following

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from ktui.tui.views.tail.json_columns import JsonColumns, chosen, fields_of
+from ktui.tui.views.tail.json_columns import JsonColumns, choose_columns, parse_json_object
 from ktui.widgets.text.cells import plain
 
 VALUE = '{"id":"k%d","amount":%d.50,"state":"ok","note":"%s"}'
 
 
 def of(count: int, room: int, note: str = "some words that are longer than any column may be") -> JsonColumns:
-    return chosen([(f"k{n}", fields_of(VALUE % (n, n, note))) for n in range(count)], room)
+    return choose_columns([(f"k{n}", parse_json_object(VALUE % (n, n, note))) for n in range(count)], room)
 
 
 def shown(columns: JsonColumns, text: str) -> str:
-    content = fields_of(text)
+    content = parse_json_object(text)
     assert content is not None
     return plain(columns.cells(content, "k3"))
 
@@ -26,11 +26,13 @@ def test_numbers_stay_as_they_are_written_and_the_rest_is_text() -> None:
 
 
 def test_records_that_share_nothing_have_no_columns() -> None:
-    assert not chosen([("a", fields_of("plain")), ("b", None), ("c", fields_of('{"a":1}'))], 80)
+    assert not choose_columns(
+        [("a", parse_json_object("plain")), ("b", None), ("c", parse_json_object('{"a":1}'))], 80
+    )
 
 
 def test_columns_that_grow_make_room() -> None:
     columns = of(4, 15)
-    wide = columns.widened([fields_of('{"amount":123456789,"state":"delivered"}') or {}], 15)
+    wide = columns.widened([parse_json_object('{"amount":123456789,"state":"delivered"}') or {}], 15)
     assert [column.title for column in wide.columns] == ["amount"]
     assert shown(wide, VALUE % (3, 3, "n")).split() == ["3.50"]

@@ -11,7 +11,7 @@ from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
-from ktui.tui.views.tail.export import export
+from ktui.tui.views.tail.export import export_records
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.decoding.test_decoder import framed
 from tests.tui.builders import NOW
@@ -172,7 +172,7 @@ async def test_records_are_exported_decoded_whose_schema_nobody_has_asked_for(
     with StubRegistry() as stub:
         stub.add(7, {}, "JSON")
         records = [record(n, value=framed(7, b'{"id":%d}' % n)) for n in range(2)]
-        assert "2 records" in await export(records, "orders", Decoder(SchemaRegistry(stub.url)), NOW)
+        assert "2 records" in await export_records(records, "orders", Decoder(SchemaRegistry(stub.url)), NOW)
     lines = [json.loads(line) for line in written_in(tmp_path).splitlines()]
     assert [line["decoded"]["value"] for line in lines] == [{"id": 0}, {"id": 1}]
 

@@ -7,10 +7,10 @@ from concurrent.futures import Future
 from typing import Any, cast
 
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.live.connect import Cluster
-from ktui.adapters.records.filters.filter import EVERYTHING
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.records.filters.filter import MATCH_ALL
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import Back
+from ktui.adapters.records.tail_start import LastRecords
 from ktui.tui.console.feed import FeedPort
 from ktui.tui.views.tail.run import TailRun
 
@@ -18,7 +18,7 @@ from ktui.tui.views.tail.run import TailRun
 class AtOnce:
     """A feed whose thread is quicker than the screen's."""
 
-    def submit(self, work: Callable[[Cluster], Awaitable[Any]]) -> Future[Any]:
+    def submit(self, work: Callable[[LiveCluster], Awaitable[Any]]) -> Future[Any]:
         answer: Future[Any] = Future()
         answer.set_exception(NoResponseError("there is no connection yet"))
         return answer
@@ -28,7 +28,7 @@ def test_the_first_word_may_come_while_the_run_is_made() -> None:
     woken: list[str | None] = []
     run = TailRun(
         cast(FeedPort, AtOnce()),
-        TailSpec("orders", Back(20), EVERYTHING),
+        TailSpec("orders", LastRecords(20), MATCH_ALL),
         lambda run: woken.append(run.failure),
     )
     assert woken == ["there is no connection yet"]

@@ -8,9 +8,9 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MaskRule, Masks
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.filters.filter_text import parse_filter
-from ktui.adapters.records.tail_start import EARLIEST, Back, Since
+from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Since
 from ktui.adapters.records.tail_view import TailState
-from ktui.tui.views.tail.elsewhere import BEFORE_MS, ways_to_follow
+from ktui.tui.views.tail.elsewhere import LOOKBACK_MS, trace_filters
 from tests.tui.lists.test_search_words import LONG, topic
 from tests.tui.scripted_tail import AT_MS, Tails, record
 from tests.tui.views.tailing import give, tail_of
@@ -34,7 +34,7 @@ async def test_one_list_with_the_topic_the_time_between_and_the_gap(tails: Tails
         assert "Found in 2 of 3 topics; not in invoices." in ui.text
         assert ui.app.pages.view.current_topic() == "payments"
         await ui.press("escape")
-        assert tails.last.spec.start == Back(20), "without its filter it does not read everything"
+        assert tails.last.spec.start == LastRecords(20), "without its filter it does not read everything"
 
 
 async def test_a_long_search_says_so_and_keeps_what_it_has_when_it_is_stopped(tails: Tails) -> None:
@@ -62,19 +62,19 @@ async def test_from_the_page_of_a_record_to_its_trace_in_other_topics(tails: Tai
         spec = tails.last.spec
         assert (spec.topic, spec.filter.text) == ("*", f"trace:id={TRACE}")
         assert isinstance(spec.start, Since)
-        assert spec.start.at_ms == AT_MS - BEFORE_MS
+        assert spec.start.at_ms == AT_MS - LOOKBACK_MS
 
 
 @pytest.mark.parametrize(
     "key", [b"c42", b"null", b'a "b" \\ or', b"*", b"\0\0\0\7", b"\xff", b"", "ü".encode()]
 )
 def test_the_filter_finds_exactly_that_key(key: bytes) -> None:
-    ((_, text),) = ways_to_follow(record(1, key), Decoder())
+    ((_, text),) = trace_filters(record(1, key), Decoder())
     assert parse_filter(text, 0).exact_key == key
 
 
 def test_a_masked_key_is_not_given_away() -> None:
-    assert not list(ways_to_follow(record(1), Decoder(masks=Masks((MaskRule("*", part=RecordPart.KEY),)))))
+    assert not list(trace_filters(record(1), Decoder(masks=Masks((MaskRule("*", part=RecordPart.KEY),)))))
 
 
 async def test_a_record_that_comes_late_is_earlier_and_has_no_negative_time(tails: Tails) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.changes.operations.produce import Produce
-from ktui.adapters.records.again.neighbours import Newer
+from ktui.adapters.records.again.neighbours import NewerRecords
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.tui.views.send_again import form
@@ -23,11 +23,11 @@ def sent(monkeypatch: pytest.MonkeyPatch) -> list[NewRecord | None]:
     async def write(cluster: object, change: Produce) -> None:
         records.extend([one async for one in change.records])
 
-    async def newer_of(cluster: object, **_: Record) -> Newer:
-        return Newer(3, (record(495),), is_all=True)
+    async def newer_of(cluster: object, **_: Record) -> NewerRecords:
+        return NewerRecords(3, (record(495),), is_all=True)
 
     monkeypatch.setattr(form, "write", write)
-    monkeypatch.setattr(form, "newer_of", newer_of)
+    monkeypatch.setattr(form, "find_newer_records", newer_of)
     return records
 
 
@@ -97,13 +97,17 @@ async def test_newer_records_count_only_on_its_own_partition(
 async def test_records_that_come_while_the_form_is_open_count(
     tails: Tails, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    answers = {PAID.offset: Newer(0, (), True, 900), 899: Newer(1, (), True, 950), 949: Newer(1, (), True)}
+    answers = {
+        PAID.offset: NewerRecords(0, (), True, 900),
+        899: NewerRecords(1, (), True, 950),
+        949: NewerRecords(1, (), True),
+    }
 
-    async def newer_of(cluster: object, record: Record) -> Newer:
+    async def newer_of(cluster: object, record: Record) -> NewerRecords:
         return answers[record.offset]
 
-    monkeypatch.setattr(form, "newer_of", newer_of)
-    monkeypatch.setattr(form, "AGAIN_S", 0)
+    monkeypatch.setattr(form, "find_newer_records", newer_of)
+    monkeypatch.setattr(form, "NEWER_CHECK_INTERVAL_S", 0)
     async with tail_of(tails) as ui:
         await give(ui, tails.last, [PAID])
         await ui.press("P")

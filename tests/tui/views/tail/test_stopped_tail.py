@@ -6,12 +6,10 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep
+from ktui.adapters.common.errors import ConnectError, ConnectStep
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_start import StartOffsets
-from ktui.adapters.records.tail_view import (
-    PartitionPlace,
-)
+from ktui.adapters.records.tail_view import PartitionPosition
 from ktui.tui.views.tail.view import TailView
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
@@ -38,7 +36,10 @@ async def test_one_that_followed_shows_the_newest_again_when_it_is_looked_at(tai
 @pytest.mark.thorough
 async def test_one_that_was_paused_keeps_its_place_and_goes_on_when_asked(tails: Tails) -> None:
     async with tail_of(tails) as ui:
-        places = (PartitionPlace(0, 0, 17, 17, is_read=True), PartitionPlace(1, 0, None, None, is_read=True))
+        places = (
+            PartitionPosition(0, 0, 17, 17, is_read=True),
+            PartitionPosition(1, 0, None, None, is_read=True),
+        )
         await give(ui, tails.last, numbered(0, 3), places=places)
         view = screen_of(ui)
         await ui.press("f", "1")
@@ -65,7 +66,7 @@ async def stopped_out_of_sight(ui: Console) -> TailView:
 @pytest.mark.thorough
 async def test_what_is_asked_of_a_tail_that_is_stopped_holds_when_it_goes_on(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
-        await give(ui, tails.last, places=(PartitionPlace(0, 0, 17, 17, is_read=True),))
+        await give(ui, tails.last, places=(PartitionPosition(0, 0, 17, 17, is_read=True),))
         view = await stopped_out_of_sight(ui)
         view.set_filter("key=c7")
         view.run_with_argument("budget", "20")
@@ -91,7 +92,7 @@ async def test_from_sets_a_tail_going_that_is_stopped(tails: Tails) -> None:
 
 
 async def test_a_filter_typed_while_nothing_can_be_read_is_used_when_it_can(tails: Tails) -> None:
-    tails.error = ConnectFailed("one:9092", ConnectStep.CONNECT, "connection refused")
+    tails.error = ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
     async with console(small(), cluster=object()) as ui:
         await ui.press("colon")
         await ui.type("tail orders")

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.rates.view import EMPTY_VIEW
+from ktui.adapters.rates.view import EMPTY_RATES
 from ktui.tui.lists.kept_order import RESORT_S
 from ktui.tui.views.topics import rows
 from tests.tui.builders import small
@@ -88,7 +88,7 @@ async def test_a_topic_that_was_chosen_stays_chosen_when_the_busiest_is_known(ta
         await ui.pass_time(RESORT_S + 1)
         await ui.until(lambda: not ui.lines[4].strip().startswith(str(chosen)))
         assert ui.app.pages.view.current_topic() == chosen
-        await ui.move(replace(EMPTY_VIEW, revision=busy().revision + 1))
+        await ui.move(replace(EMPTY_RATES, revision=busy().revision + 1))
         await ui.pass_time(RESORT_S + 1)
         assert ui.lines[4].split()[0] in busy().busiest(1), "the rows keep their places"
 

@@ -4,19 +4,19 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep
+from ktui.adapters.common.errors import ConnectError, ConnectStep
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_start import Back, Earliest, Since
+from ktui.adapters.records.tail_start import Earliest, LastRecords, Since
 from ktui.adapters.records.tail_view import (
-    Counts,
-    Evidence,
-    PartitionPlace,
+    PartitionerEvidence,
+    PartitionPosition,
     StopReason,
+    TailCounts,
     TailProgress,
     TailState,
 )
-from ktui.tui.actions.page_stack import Place, ScreenName
-from ktui.tui.views.tail.reading import FIRST_BACK, SEARCH_BACK
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.views.tail.reading import INITIAL_OFFSETS_BACK, KEY_SEARCH_OFFSETS_BACK
 from tests.tui.builders import small
 from tests.tui.harness import console
 from tests.tui.scripted_tail import EVIDENCE, Tails, record
@@ -30,7 +30,11 @@ def numbered(first: int, end: int) -> list[Record]:
 async def test_a_key_of_a_topic_at_eighty_by_twenty_four(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         spec = tails.last.spec
-        assert (spec.topic, spec.filter.exact_key, spec.start) == ("orders", b"c42", Back(SEARCH_BACK))
+        assert (spec.topic, spec.filter.exact_key, spec.start) == (
+            "orders",
+            b"c42",
+            LastRecords(KEY_SEARCH_OFFSETS_BACK),
+        )
         records = [
             record(
                 182_711, value=b'{"id": 91422, "amount": 0.31, "customer": "c42", "more": 1}', partition=4
@@ -38,7 +42,7 @@ async def test_a_key_of_a_topic_at_eighty_by_twenty_four(tails: Tails) -> None:
             record(182_712, value=None, partition=4),
             record(182_713, value=b"", partition=4),
         ]
-        counts = Counts(1_204_551, 38, 3, 35, 12, bytes_per_s=2.1e6)
+        counts = TailCounts(1_204_551, 38, 3, 35, 12, bytes_per_s=2.1e6)
         await give(ui, tails.last, records, counts=counts, evidence=EVIDENCE)
         assert (
             ui.lines[2] == "orders  key = c42   1 of 6 partitions: 4 (murmur2, 600 samples)        following"
@@ -74,28 +78,28 @@ async def test_t_on_a_topic(tails: Tails) -> None:
 async def test_t_begins_afresh_after_a_search(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         screen = ui.app.dispatch
-        await screen.go(Place(ScreenName.TAIL, "orders"))
+        await screen.go(Location(ScreenName.TAIL, "orders"))
         await ui.until(lambda: tails.count == 2)
-        assert (tails.last.spec.filter.text, tails.last.spec.start) == ("", Back(FIRST_BACK))
+        assert (tails.last.spec.filter.text, tails.last.spec.start) == ("", LastRecords(INITIAL_OFFSETS_BACK))
         screen_of(ui).set_filter("key=c7")
-        assert tails.last.asked == ["key=c7", Back(SEARCH_BACK)]
+        assert tails.last.asked == ["key=c7", LastRecords(KEY_SEARCH_OFFSETS_BACK)]
         await ui.press("1", "8", "8")
         assert (tails.count, screen_of(ui).filter_text) == (2, "key=c7")
-        await screen.go(Place(ScreenName.TAIL, "orders"))
+        await screen.go(Location(ScreenName.TAIL, "orders"))
         await ui.until(lambda: tails.count == 3)
         assert tails.last.spec.filter.matches_all
 
 
 async def test_a_search_that_finds_nothing_says_how_to_look_further_back(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
-        await give(ui, tails.last, counts=Counts(seen=12))
+        await give(ui, tails.last, counts=TailCounts(seen=12))
         assert "No matches in 12 records (last 10,000 per partition). Press b to search" in ui.text
 
 
 async def test_a_search_that_finds_nothing_says_what_may_have_been_meant(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         screen_of(ui).set_filter("status:failed")
-        await give(ui, tails.last, counts=Counts(seen=12))
+        await give(ui, tails.last, counts=TailCounts(seen=12))
         assert "status:failed is searched as text; for a field, write status=failed" in ui.text
 
 
@@ -161,7 +165,10 @@ async def test_keys_and_words_that_steer_the_reading(tails: Tails) -> None:
         await give(ui, tails.last, numbered(0, 3), evidence=EVIDENCE)
         await ui.press("w")
         await give(
-            ui, tails.last, numbered(0, 3), evidence=Evidence("murmur2", 600, why_all="all were asked for")
+            ui,
+            tails.last,
+            numbered(0, 3),
+            evidence=PartitionerEvidence("murmur2", 600, why_all="all were asked for"),
         )
         assert "all 6 partitions: all were asked for" in ui.lines[2]
         await ui.press("w", "less_than_sign")
@@ -206,14 +213,14 @@ async def test_states(tails: Tails) -> None:
             tail,
             state=TailState.READING,
             progress=TailProgress(430, 1_000, 12.0),
-            counts=Counts(behind=570),
+            counts=TailCounts(behind=570),
         )
         assert ui.lines[2].endswith("43% read, 12s left")
         assert "Reading…" in ui.text
-        await give(ui, tail, counts=Counts(seen=12, lost=3, held_back=2))
+        await give(ui, tail, counts=TailCounts(seen=12, lost=3, held_back=2))
         assert "No records yet. New records will appear here." in ui.text
         assert "3 deleted before being read" in ui.text
-        place = PartitionPlace(0, 0, 1, 1, is_read=True, trouble="broker 2 did not answer in 2 s")
+        place = PartitionPosition(0, 0, 1, 1, is_read=True, trouble="broker 2 did not answer in 2 s")
         await give(
             ui, tail, places=(place,), notes=("Partitions were added.", "Offsets 3 to 9 were deleted.")
         )
@@ -226,7 +233,7 @@ async def test_states(tails: Tails) -> None:
 
 
 async def test_a_tail_that_cannot_be_started(tails: Tails) -> None:
-    tails.error = ConnectFailed("one:9092", ConnectStep.CONNECT, "connection refused")
+    tails.error = ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
     async with console(small(), cluster=object()) as ui:
         await ui.press("colon")
         await ui.type("tail orders")

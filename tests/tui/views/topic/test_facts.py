@@ -7,8 +7,8 @@ from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValu
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.tui.text import setting_rows as configuration
-from ktui.tui.views.partitions.rows import PartitionLook
-from ktui.tui.views.topic.facts import facts, title
+from ktui.tui.views.partitions.rows import PartitionRowContext
+from ktui.tui.views.topic.facts import summary_lines, title
 from ktui.tui.views.topic.partition_rows import COLUMNS, TopicPartitionRows
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import kraft, partition, small, topic
@@ -25,7 +25,7 @@ def test_title_and_facts_of_a_topic_that_is_well() -> None:
     orders = snapshot.topics.get("orders")
     assert orders is not None
     assert plain(title(orders, snapshot)) == "orders  ID AAECAwQFBgcICQoLDA0ODw"
-    assert texts(facts(snapshot, orders)) == [
+    assert texts(summary_lines(snapshot, orders)) == [
         "6 partitions   RF 3   min ISR 2   size 12 GiB   retention 7d   cleanup delete",
         "ok   all partitions have a leader and are fully replicated",
     ]
@@ -38,7 +38,7 @@ def test_no_retention_where_no_record_is_deleted_for_its_age() -> None:
     }.items():
         settings = TopicSettings(min_isr=1, retention_ms=604_800_000, cleanup_policy=policy)
         one = topic("state", 1, settings=settings)
-        assert plain(facts(kraft([one]), one)[0]).endswith(f"size ?   {kept}")
+        assert plain(summary_lines(kraft([one]), one)[0]).endswith(f"size ?   {kept}")
 
 
 def test_settings_also_in_words() -> None:
@@ -53,23 +53,23 @@ def test_settings_also_in_words() -> None:
         ("compression.type", "producer"): "",
         ("flush.messages", "10000"): "",
     }
-    assert {(name, value): configuration.in_words(name, value) for name, value in said} == said
+    assert {(name, value): configuration.format_config_units(name, value) for name, value in said} == said
 
 
 def test_facts_of_a_topic_in_trouble() -> None:
-    assert plain(facts(kraft([SHORT]), SHORT)[1]) == "1 offline   1 at min ISR   2 under-replicated"
+    assert plain(summary_lines(kraft([SHORT]), SHORT)[1]) == "1 offline   1 at min ISR   2 under-replicated"
 
 
 def test_what_is_not_known_of_a_topic() -> None:
     bare = topic("a\x07", 1, settings=TopicSettings(), id=None, is_deleting=True)
     assert plain(title(bare, kraft([bare]))) == "a\\x07  being deleted"
-    assert plain(facts(kraft([bare]), bare)[0]) == (
+    assert plain(summary_lines(kraft([bare]), bare)[0]) == (
         "1 partition   RF 3   min ISR ?   size ?   retention ?   cleanup ?"
     )
 
 
 def test_partitions_with_offsets_once_they_are_known() -> None:
-    look = PartitionLook(with_topic=False)
+    look = PartitionRowContext(with_topic=False)
     keys = [spec.key for spec in COLUMNS]
     before = TopicPartitionRows(SHORT, look, None)
     assert before.count == 2
@@ -101,7 +101,7 @@ def test_configuration_overrides_first_and_secrets_hidden() -> None:
         value("c.secret", None, ConfigSource.BROKER, secret=True),
         value("d.unknown", None, ConfigSource.UNKNOWN),
     ]
-    rows = configuration.rows(values, lambda name: True)
+    rows = configuration.config_rows(values, lambda name: True)
     assert [[plain(cell) for cell in row.cells] for row in rows] == [
         ["z.own", "x\\x1b", "this topic"],
         ["a.default", "1", "default"],
@@ -109,4 +109,6 @@ def test_configuration_overrides_first_and_secrets_hidden() -> None:
         ["c.secret", "***", "this broker"],
         ["d.unknown", "?", "?"],
     ]
-    assert [row.key for row in configuration.rows(values, lambda name: "secret" in name)] == ["c.secret"]
+    assert [row.key for row in configuration.config_rows(values, lambda name: "secret" in name)] == [
+        "c.secret"
+    ]

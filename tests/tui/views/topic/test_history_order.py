@@ -5,25 +5,27 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.timeline.entries import Entry
-from ktui.adapters.timeline.story import TimelineView
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.story import TimelineSnapshot
 from ktui.tui.lists.name_filter import NameFilter
-from ktui.tui.lists.slices import at_once
-from ktui.tui.text.event_words import folded, what_happened
-from ktui.tui.views.events.rows import StorySearch
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.text.event_words import describe_entry, summarize_event_group
+from ktui.tui.views.events.rows import EventGroupFilter
 from ktui.tui.views.topic import history_rows
-from ktui.tui.views.topic.history_rows import HistorySearch, because
+from ktui.tui.views.topic.history_rows import HistorySearch, describe_entry_cause
 from tests.adapters.timeline.scripted_cluster import POLL, ScriptedCluster
 from tests.adapters.timeline.test_details import one
 
 
-def history(timeline: TimelineView, topic: str) -> list[tuple[Entry, str]]:
+def history(timeline: TimelineSnapshot, topic: str) -> list[tuple[TimelineEntry, str]]:
     """Return the rows of the history tab: each entry with its cause."""
-    found = at_once(HistorySearch(topic, NameFilter()).find(timeline))
-    return [(story.entry(number), because(story, story.entry(number))) for story, number in found]
+    found = run_steps_sync(HistorySearch(topic, NameFilter()).find(timeline))
+    return [
+        (story.entry(number), describe_entry_cause(story, story.entry(number))) for story, number in found
+    ]
 
 
-def overlapping_outages() -> TimelineView:
+def overlapping_outages() -> TimelineSnapshot:
     """Broker 3 dies, then 2. Broker 3 returns and is elected uncleanly, then 2 returns."""
     cluster = ScriptedCluster(POLL, Mode.ZOOKEEPER)
     cluster.load(one(2, (2, 3), 0, -1))
@@ -41,7 +43,7 @@ def overlapping_outages() -> TimelineView:
 
 
 def test_overlapping_outages_are_listed_in_time_order_with_their_causes() -> None:
-    assert [(what_happened(entry), cause) for entry, cause in history(overlapping_outages(), "a")] == [
+    assert [(describe_entry(entry), cause) for entry, cause in history(overlapping_outages(), "a")] == [
         ("ISR 3 → 3,2", "broker 2 returned"),
         ("ISR empty → 3", "unclean election"),
         ("ISR 2 → empty", "unclean election"),
@@ -54,10 +56,12 @@ def test_overlapping_outages_are_listed_in_time_order_with_their_causes() -> Non
 def test_the_limit_keeps_the_newest_rows(monkeypatch: pytest.MonkeyPatch) -> None:
     timeline = overlapping_outages()
     everything = history(timeline, "a")
-    monkeypatch.setattr(history_rows, "MOST", 2)
+    monkeypatch.setattr(history_rows, "MAX_ENTRIES", 2)
     assert history(timeline, "a") == everything[:2]
 
 
 def test_filtering_events_by_unclean_finds_only_the_election() -> None:
-    shown = at_once(StorySearch(NameFilter("unclean")).select(overlapping_outages(), ()))
-    assert [folded(story) for story in shown.stories] == ["1 UNCLEAN election: possible data loss in a"]
+    shown = run_steps_sync(EventGroupFilter(NameFilter("unclean")).select(overlapping_outages(), ()))
+    assert [summarize_event_group(story) for story in shown.stories] == [
+        "1 UNCLEAN election: possible data loss in a"
+    ]

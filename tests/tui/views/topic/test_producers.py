@@ -10,12 +10,12 @@ import pytest
 
 from ktui.adapters.client.requests.describe_producers import ActiveProducer
 from ktui.adapters.client.requests.transactions import Transaction
-from ktui.adapters.common.errors import AdapterError, NotSupported
+from ktui.adapters.common.errors import AdapterError, NotSupportedError
 from ktui.adapters.polling import topic_details, topic_producers
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.polling.topic_producers import TopicProducer, TopicProducers
 from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Location, ScreenName
 from tests.tui.builders import NOW, small
 from tests.tui.harness import Console, console
 
@@ -42,7 +42,7 @@ def answer(monkeypatch: pytest.MonkeyPatch, told: TopicProducers | AdapterError)
 
 
 async def show(ui: Console) -> None:
-    await ui.app.show_place(Place(ScreenName.TOPIC, "orders", "producers"))
+    await ui.app.show_place(Location(ScreenName.TOPIC, "orders", "producers"))
     await ui.until(lambda: "[producers]" in ui.text and "Querying the partition leaders" not in ui.text)
 
 
@@ -69,7 +69,7 @@ async def test_a_hanging_transaction_does_not_get_the_age_of_a_newer_one(
     ("told", "sentence"),
     [
         (TopicProducers(), "No recent idempotent producers. Brokers do not track other producers."),
-        (NotSupported("Brokers before Kafka 2.8 do not tell."), "Brokers before Kafka 2.8 do not tell."),
+        (NotSupportedError("Brokers before Kafka 2.8 do not tell."), "Brokers before Kafka 2.8 do not tell."),
     ],
 )
 async def test_nothing_is_said_in_a_sentence(

@@ -3,11 +3,11 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from ktui.adapters.changes.change import Confirmation, Subject
-from ktui.adapters.changes.guard import GuardName, Refusal
-from ktui.adapters.changes.plan import Impact, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.change import ChangeSubject, Confirmation
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState, TopicImpact
 from ktui.adapters.changes.spec import DeleteTopic
-from ktui.adapters.changes.topics.definition import Definition
+from ktui.adapters.changes.topics.definition import TopicDefinition
 from ktui.tui.dialogs.change_plan import outcome_lines, plan_lines
 from ktui.tui.views.topics.delete_topic import deletion_lines
 from ktui.widgets.text.cells import plain
@@ -20,20 +20,20 @@ def texts(lines: Any) -> list[str]:
     return [plain(line) for line in lines]
 
 
-def card(made: Plan, per_s: float | None = None, environment: str | None = None) -> list[str]:
+def card(made: ChangePlan, per_s: float | None = None, environment: str | None = None) -> list[str]:
     return texts(deletion_lines(made, "prod-eu", environment, per_s=per_s, now=NOW))
 
 
-def plan(**fields: Any) -> Plan:
+def plan(**fields: Any) -> ChangePlan:
     values: dict[str, Any] = {
         "change": DeleteTopic("invoices", bytes(16)), "cluster_id": "c", "mode": small().mode, "request": "r",
-        "receiver": "x", "impact": Impact(6, 3, bytes(16), 4096), "warnings": ("It is\x1b read.",), "undo": "",
-        "command": "", "kafka_command": "", "refusals": (), "definitions": (Definition("invoices", None, (), {}),),
-        "operation": "delete-topic", "subject": Subject.topics("invoices"), "facts": (),
+        "receiver": "x", "impact": TopicImpact(6, 3, bytes(16), 4096), "warnings": ("It is\x1b read.",), "undo": "",
+        "command": "", "kafka_command": "", "refusals": (), "definitions": (TopicDefinition("invoices", None, (), {}),),
+        "operation": "delete-topic", "subject": ChangeSubject.topics("invoices"), "facts": (),
         "confirmation": Confirmation.name("invoices"),
         **fields,
     }  # fmt: skip
-    return Plan(**values)
+    return ChangePlan(**values)
 
 
 def test_what_dies_with_a_topic() -> None:
@@ -48,30 +48,30 @@ def test_what_dies_with_a_topic() -> None:
 
 
 def test_a_topic_in_use_is_told_as_such() -> None:
-    written = plan(impact=Impact(1, 1, last_write_ms=int((NOW - 3) * 1000)), warnings=())
+    written = plan(impact=TopicImpact(1, 1, last_write_ms=int((NOW - 3) * 1000)), warnings=())
     assert "0 msg/s now   newest record 3s ago" in card(written, 0.0)
     assert "▲ This topic was written to within the last minute." in card(written, 0.0)
-    long_ago = plan(impact=Impact(1, 1, last_write_ms=int((NOW - 7200) * 1000)), warnings=())
+    long_ago = plan(impact=TopicImpact(1, 1, last_write_ms=int((NOW - 7200) * 1000)), warnings=())
     assert not any("written to" in text for text in card(long_ago, 0.0))
     assert "▲ This topic is being written to right now." in card(long_ago, 12.0)
 
 
 def test_only_a_topic_without_records_is_called_so() -> None:
-    def told(impact: Impact) -> str:
+    def told(impact: TopicImpact) -> str:
         return card(plan(impact=impact))[2].removeprefix("? msg/s now   ")
 
-    assert told(Impact(1, 1, is_empty=True, offsets=0)) == "no records"
-    assert told(Impact(1, 1, offsets=1_000_000)) == "newest record ?   1,000,000 offsets"
-    assert told(Impact(1, 1)) == "newest record ?"
-    dated = Impact(1, 1, last_write_ms=int((NOW + 7200) * 1000), offsets=1)
+    assert told(TopicImpact(1, 1, is_empty=True, offsets=0)) == "no records"
+    assert told(TopicImpact(1, 1, offsets=1_000_000)) == "newest record ?   1,000,000 offsets"
+    assert told(TopicImpact(1, 1)) == "newest record ?"
+    dated = TopicImpact(1, 1, last_write_ms=int((NOW + 7200) * 1000), offsets=1)
     assert told(dated) == "newest record dated in the future   1 offset"
     assert not any("written to" in text for text in card(plan(impact=dated)))
 
 
 def test_a_refused_deletion_promises_nothing() -> None:
     refused = plan(
-        impact=Impact(None, None, is_internal=True),
-        refusals=(Refusal(next(iter(GuardName)), "That is protected."),),
+        impact=TopicImpact(None, None, is_internal=True),
+        refusals=(GuardRefusal(next(iter(GuardName)), "That is protected."),),
         warnings=(),
     )
     assert card(refused)[1:] == [
@@ -100,7 +100,7 @@ def test_a_long_list_stands_below_what_must_be_known() -> None:
 
 
 def test_what_became_of_it() -> None:
-    queued = Outcome(OutcomeState.QUEUED, "It is queued.", notes=("Broker 2 is down.",))
+    queued = ChangeOutcome(OutcomeState.QUEUED, "It is queued.", notes=("Broker 2 is down.",))
     assert texts(outcome_lines(queued)) == ["It is queued.", "Broker 2 is down."]
-    saved = Outcome(OutcomeState.DONE, "Deleted.", saved_to=(Path("/a"), Path("/b")))
+    saved = ChangeOutcome(OutcomeState.DONE, "Deleted.", saved_to=(Path("/a"), Path("/b")))
     assert texts(outcome_lines(saved)) == ["Deleted.", "Definition saved to /a", "Definition saved to /b"]

@@ -4,15 +4,15 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.connectors.model import FAILED, Connector, ConnectorsView
+from ktui.adapters.connectors.model import FAILED, Connector, ConnectorsSnapshot
 from ktui.adapters.groups.model import LagStatus
-from ktui.adapters.problems.book import ProblemsView
-from ktui.adapters.problems.model import About, Kind, Problem, Severity
+from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.tui.cells.partition_cells import BrokerStates
-from ktui.tui.cells.rates import RateLook
-from ktui.tui.lists.slices import at_once
-from ktui.tui.views.topics.details import MOST, Surroundings, topic_lines
-from ktui.tui.views.topics.readers import ReaderBook
+from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.views.topics.details import MAX_UNHEALTHY_SCANNED, TopicDetailContext, topic_lines
+from ktui.tui.views.topics.readers import ConsumerIndexer
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import partition, topic
 from tests.tui.made_up_groups import detail, listed, part, view
@@ -27,20 +27,24 @@ READ = view(
         for name in NAMES
     },
 )
-STUCK = ProblemsView((Problem(Kind.GROUP_STUCK, About(group="d"), Severity.RED),))
-AROUND = Surroundings(STATES, at_once(ReaderBook().update(READ, STUCK)), READ, RateLook(busy()))
+STUCK = ProblemsSnapshot((Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="d"), Severity.RED),))
+AROUND = TopicDetailContext(
+    STATES, run_steps_sync(ConsumerIndexer().update(READ, STUCK)), READ, RateRenderer(busy())
+)
 
 
-def texts(of: Topic, width: int, height: int, around: Surroundings = AROUND) -> Sequence[str]:
+def texts(of: Topic, width: int, height: int, around: TopicDetailContext = AROUND) -> Sequence[str]:
     return [plain(line).rstrip() for line in topic_lines(of, around, width, height)]
 
 
 def test_all_partitions_in_trouble_are_counted_also_those_that_were_not_looked_at() -> None:
-    lost = topic("orders", [partition(index, [2], [2], leader=-1) for index in range(3 * MOST)])
+    lost = topic(
+        "orders", [partition(index, [2], [2], leader=-1) for index in range(3 * MAX_UNHEALTHY_SCANNED)]
+    )
     lines = texts(lost, 120, 12)
     assert "consumed by d, a, b and 2 more" in lines[0]
     assert len(lines) == 12
-    assert lines[-1].strip() == f"and {3 * MOST - 9:,} more"
+    assert lines[-1].strip() == f"and {3 * MAX_UNHEALTHY_SCANNED - 9:,} more"
 
 
 def test_who_reads_a_topic_that_is_well_and_how_far_behind() -> None:
@@ -70,13 +74,13 @@ def test_a_wide_window_has_a_chart_beside_the_readers() -> None:
 
 
 def test_who_reads_may_not_be_known() -> None:
-    assert "Consumer groups unknown." in texts(topic("orders"), 80, 12, Surroundings(STATES))[1]
+    assert "Consumer groups unknown." in texts(topic("orders"), 80, 12, TopicDetailContext(STATES))[1]
 
 
 def test_a_connector_that_writes_is_named_and_says_so_when_it_failed() -> None:
     source = Connector("from-db", "source", "RUNNING", "w", topics=("orders",))
     failed = replace(source, name="from-erp", state=FAILED)
     sink = replace(source, name="to-s3", kind="sink")
-    around = replace(AROUND, connectors=ConnectorsView((source, failed, sink)))
+    around = replace(AROUND, connectors=ConnectorsSnapshot((source, failed, sink)))
     told = [line.strip() for line in texts(topic("orders", 3), 80, 20, around) if "Written" in line]
     assert told == ["Written by connector from-erp, which has failed", "Written by connector from-db"]

@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import NotSupported
+from ktui.adapters.common.errors import NotSupportedError
 from ktui.adapters.polling import last_writes
-from ktui.tui.views.topics.last_writes import AGAIN_S, OLD_S
+from ktui.tui.views.topics.last_writes import MIN_INTERVAL_S, UNSUPPORTED_RETRY_S
 from tests.tui.builders import NOW, small
 from tests.tui.harness import console
 from tests.tui.made_up_rates import rates
@@ -78,13 +78,13 @@ async def test_a_topic_that_moves_now_and_then_is_asked_for_alone_and_not_at_eac
             await ui.move(rates(still, revision=2 * revision + 1))
         assert "13:59:30" not in ui.line_with("orders  ")
         assert len(leaders.asked) == 1
-        await ui.pass_time(AGAIN_S)
+        await ui.pass_time(MIN_INTERVAL_S)
         await ui.until(lambda: "13:59:30" in ui.line_with("orders  "))
         assert leaders.asked[1:] == [["orders"]]
 
 
 async def test_an_old_cluster_is_asked_again_after_an_hour(monkeypatch: pytest.MonkeyPatch) -> None:
-    leaders = Leaders(NotSupported("needs Kafka 3.0"))
+    leaders = Leaders(NotSupportedError("needs Kafka 3.0"))
     monkeypatch.setattr(last_writes, "fetch_last_writes", leaders)
     async with console(small(), size=WIDE) as ui:
         ui.feed.cluster = CLUSTER
@@ -94,5 +94,5 @@ async def test_an_old_cluster_is_asked_again_after_an_hour(monkeypatch: pytest.M
         await ui.press("i")
         await ui.pass_time(100)
         assert len(leaders.asked) == 1
-        await ui.pass_time(OLD_S)
+        await ui.pass_time(UNSUPPORTED_RETRY_S)
         await ui.until(lambda: len(leaders.asked) == 2)

@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.changes.admin import Defaults
+from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.topics.create_fields import BROKERS_DEFAULT, parse_duration
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.views.topics import create_topic
-from ktui.tui.views.topics.new_topic import check, spec_of
+from ktui.tui.views.topics.new_topic import check, parse_topic_form
 from tests.tui.builders import kraft, small, topic, without_broker_2
 
 GOOD = {
@@ -23,7 +23,7 @@ def errors(**values: str) -> dict[str, str]:
 
 def test_good_values() -> None:
     assert errors() == {}
-    spec = spec_of(GOOD, default_min_isr=2)
+    spec = parse_topic_form(GOOD, default_min_isr=2)
     assert (spec.name, spec.partitions, spec.replication_factor, dict(spec.configs)) == ("fresh", 6, 3, {})
 
 
@@ -32,7 +32,7 @@ def test_what_differs_from_the_defaults_is_sent() -> None:
         **GOOD, "min_isr": "3", "retention": "36h", "cleanup": "compact,delete", "partitions": "",
         "configs": "max.message.bytes=9\n\n a = b ",
     }  # fmt: skip
-    spec = spec_of(values, default_min_isr=2)
+    spec = parse_topic_form(values, default_min_isr=2)
     assert spec.partitions is None
     assert dict(spec.configs) == {
         "min.insync.replicas": "3", "retention.ms": "129600000", "cleanup.policy": "compact,delete",
@@ -110,7 +110,7 @@ def test_a_retention_in_months_is_not_one_in_minutes() -> None:
 
 def test_bad_lines_are_refused_when_sent_all_the_same() -> None:
     with pytest.raises(ConfigError):
-        spec_of({**GOOD, "configs": "nonsense"})
+        parse_topic_form({**GOOD, "configs": "nonsense"})
 
 
 def test_a_name_beside_many_others_is_checked_quickly() -> None:
@@ -119,7 +119,7 @@ def test_a_name_beside_many_others_is_checked_quickly() -> None:
 
 
 def test_replicas_by_hand_take_the_place_of_both_numbers() -> None:
-    spec = spec_of({**GOOD, "assignment": "1:2, 2:3"})
+    spec = parse_topic_form({**GOOD, "assignment": "1:2, 2:3"})
     assert (spec.assignment, spec.partitions, spec.replication_factor) == (((1, 2), (2, 3)), None, None)
     assert errors(assignment="1:2") == {}
     assert "is not a broker ID" in errors(assignment="1:x")["assignment"]
@@ -128,7 +128,7 @@ def test_replicas_by_hand_take_the_place_of_both_numbers() -> None:
 
 
 def test_two_copies_need_no_other_minimum_than_the_brokers_have() -> None:
-    defaults = Defaults(partitions=1, replication_factor=1, min_isr=1)
+    defaults = TopicDefaults(partitions=1, replication_factor=1, min_isr=1)
     offered = {up: create_topic._InitialValues.choose(defaults, up, None, None) for up in (1, 2, 3)}
     assert [(offer.replicas, dict(offer.overrides)) for offer in offered.values()] == [
         (1, {}),

@@ -22,13 +22,13 @@ CLUSTER = type("Cluster", (), {"pool": None})()
 def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     names: list[str] = []
 
-    async def read(_: object, topic: Topic, before: object) -> newest.Newest:
+    async def read(_: object, topic: Topic, before: object) -> newest.RecentRecords:
         names.append(topic.name)
         if topic.name == "payments":
             raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Read on topic payments")
-        return newest.Newest((record(7, b"c42", b'{"card":"4711-0815","status":"paid"}'),), left_out=2)
+        return newest.RecentRecords((record(7, b"c42", b'{"card":"4711-0815","status":"paid"}'),), left_out=2)
 
-    monkeypatch.setattr(newest, "newest_records", read)
+    monkeypatch.setattr(newest, "fetch_recent_records", read)
     monkeypatch.setattr(last_writes.LastWriteReader, "poll", lambda *_: None)
     return names
 

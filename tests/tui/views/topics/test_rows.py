@@ -5,12 +5,12 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.topics import TopicMap, TopicSettings
-from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.book import ProblemsView
-from ktui.tui.cells.rates import RateLook
-from ktui.tui.lists.ordering import same_names
-from ktui.tui.lists.slices import at_once
-from ktui.tui.lists.topic_order import ordered
+from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.lists.ordering import have_same_names
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.lists.topic_order import sort_topics
 from ktui.tui.views.topics import rows
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.text.cells import plain
@@ -18,10 +18,10 @@ from tests.tui.builders import DAY_MS, NOW, kraft, large, partition, small, topi
 from tests.tui.made_up_rates import busy
 
 RATE_UNKNOWN = "?"
-LOOK = rows.TopicLook({"orders": 12 * 1024**3, "invoices": 0})
+LOOK = rows.TopicRowContext({"orders": 12 * 1024**3, "invoices": 0})
 
 
-def texts(one: rows.Topic, look: rows.TopicLook = LOOK) -> list[str]:
+def texts(one: rows.Topic, look: rows.TopicRowContext = LOOK) -> list[str]:
     return [plain(cell) for cell in rows.topic_row(one, look).cells]
 
 
@@ -43,7 +43,10 @@ def test_a_row() -> None:
 
 
 def test_what_a_day_brings_at_this_rate() -> None:
-    day, look = [spec.key for spec in rows.COLUMNS].index("day"), rows.TopicLook(rates=RateLook(busy()))
+    day, look = (
+        [spec.key for spec in rows.COLUMNS].index("day"),
+        rows.TopicRowContext(rates=RateRenderer(busy())),
+    )
     assert [texts(topic(name), look)[day] for name in ("orders", "invoices", "other")] == ["+31G", "0", "?"]
 
 
@@ -52,14 +55,14 @@ def test_unknown_empty_and_forbidden_sizes_look_different() -> None:
     assert texts(topic("orders"))[size] == "12G"
     assert texts(topic("invoices"))[size] == "0"
     assert texts(topic("payments"))[size] == "?"
-    assert texts(topic("payments"), rows.TopicLook({}, "denied"))[size] == "denied"
+    assert texts(topic("payments"), rows.TopicRowContext({}, "denied"))[size] == "denied"
 
 
 def test_marks_and_words_of_a_row() -> None:
     marked = topic("a", is_internal=True, is_deleting=True)
     assert (texts(marked)[0], texts(marked)[4]) == ("a internal", " being deleted")
     queued = "deletion queued: broker 3 is down"
-    assert texts(marked, rows.TopicLook(deletions={"a": queued}))[0] == f"a internal {queued}"
+    assert texts(marked, rows.TopicRowContext(deletions={"a": queued}))[0] == f"a internal {queued}"
     assert texts(topic("a", settings=TopicSettings()))[3:8] == ["?", " ok", RATE_UNKNOWN, "?", "?"]
     compacted = TopicSettings(1, DAY_MS, None, "compact")
     assert texts(topic("a", settings=compacted))[9] == "compact"
@@ -73,26 +76,26 @@ def test_marks_and_words_of_a_row() -> None:
 def test_one_copy_is_said_where_there_could_be_more() -> None:
     alone = topic("audit", [partition(0, [1])])
     snapshot = kraft([alone, topic("orders")])
-    look = rows.TopicLook.from_snapshot(snapshot, ProblemWatch().check(snapshot, now=NOW))
+    look = rows.TopicRowContext.from_snapshot(snapshot, ProblemDetector().check(snapshot, now=NOW))
     assert texts(alone, look)[2:5] == ["1 ▲", "2", " RF 1"]
     assert texts(topic("orders"), look)[2:5] == ["3", "2", " ok"]
     single = replace(snapshot, brokers=snapshot.brokers[:1])
-    look = rows.TopicLook.from_snapshot(single, ProblemWatch().check(single, now=NOW))
+    look = rows.TopicRowContext.from_snapshot(single, ProblemDetector().check(single, now=NOW))
     assert texts(alone, look)[2:5] == ["1", "2", " ok"]
 
 
 def test_one_copy_that_the_list_of_problems_does_not_tell_has_no_sign() -> None:
     snapshot = kraft([topic("audit", [partition(0, [1])])])
-    look = rows.TopicLook.from_snapshot(snapshot, ProblemsView())
+    look = rows.TopicRowContext.from_snapshot(snapshot, ProblemsSnapshot())
     assert texts(topic("audit", [partition(0, [1])]), look)[2:5] == ["1", "2", " RF 1"]
 
 
 def test_columns_are_no_wider_than_what_they_hold() -> None:
     calm, long = kraft([topic("orders")]), kraft([topic("a" * 70), topic("b")])
-    assert rows.Held.from_snapshot(calm) == (8, 8, 6)
-    assert rows.Held.from_snapshot(long).name == 70
-    assert rows.Held.from_snapshot(without_broker_2(small())).health == len("1 under-replicated")
-    placed = lay_out(rows.columns(24, rows.Held.from_snapshot(calm)), 300)
+    assert rows.TopicColumnWidths.from_snapshot(calm) == (8, 8, 6)
+    assert rows.TopicColumnWidths.from_snapshot(long).name == 70
+    assert rows.TopicColumnWidths.from_snapshot(without_broker_2(small())).health == len("1 under-replicated")
+    placed = lay_out(rows.columns(24, rows.TopicColumnWidths.from_snapshot(calm)), 300)
     assert placed[-1].start == 120
 
 
@@ -128,14 +131,14 @@ def test_a_model_finds_rows_by_name() -> None:
 def test_orders(column: str, is_reversed: bool, names: list[str]) -> None:
     snapshot = without_broker_2(small())
     key = rows.sort_key(column, snapshot.sizes.by_topic)
-    index = at_once(ordered(snapshot.topics, key, is_reversed=is_reversed))
+    index = run_steps_sync(sort_topics(snapshot.topics, key, is_reversed=is_reversed))
     assert [index.name_at(row) for row in range(index.count)] == names
     assert index.row_of(names[2]) == 2
 
 
 def test_an_order_stays_while_topics_change_and_shows_what_is_gone() -> None:
     topics = small().topics
-    index = at_once(ordered(topics, rows.sort_key("partitions", {}), is_reversed=False))
+    index = run_steps_sync(sort_topics(topics, rows.sort_key("partitions", {}), is_reversed=False))
     moved = index.over(topics.updated([topic("orders", 50)], ["payments"]))
     assert moved.name_at(0) == "payments"
     assert [plain(cell) for cell in rows.TopicRows(moved, LOOK).row(0).cells][4] == " deleted"
@@ -143,14 +146,16 @@ def test_an_order_stays_while_topics_change_and_shows_what_is_gone() -> None:
 
 
 def test_an_order_is_cut_at_ten_thousand() -> None:
-    index = at_once(ordered(large(12_000, 1).topics, rows.sort_key("partitions", {}), is_reversed=False))
+    index = run_steps_sync(
+        sort_topics(large(12_000, 1).topics, rows.sort_key("partitions", {}), is_reversed=False)
+    )
     assert index.count == 10_000
 
 
 def test_whether_topics_came_or_went() -> None:
     topics = large(600, 3).topics
     changed = topics.updated([replace(topic("topic-000003"), is_internal=True)])
-    assert at_once(same_names(topics, topics))
-    assert at_once(same_names(topics, changed))
-    assert not at_once(same_names(topics, topics.updated([topic("topic-000003b")])))
-    assert not at_once(same_names(topics, TopicMap()))
+    assert run_steps_sync(have_same_names(topics, topics))
+    assert run_steps_sync(have_same_names(topics, changed))
+    assert not run_steps_sync(have_same_names(topics, topics.updated([topic("topic-000003b")])))
+    assert not run_steps_sync(have_same_names(topics, TopicMap()))

@@ -8,18 +8,18 @@ from typing import TYPE_CHECKING, Final
 from ktui.adapters.acls.hosts import cluster_supports_cidr
 from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.acls.questions import fetch_acls, has_no_authorizer
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.acls import rows as acl_rows
-from ktui.tui.views.fresh_reader import FreshReader
+from ktui.tui.views.fresh_reader import PeriodicReader
 from ktui.tui.views.topic.tabs.tab import TabContext, TopicTab
 from ktui.widgets.forms.confirm import Notice
 from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
 from ktui.widgets.text.cells import Line
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 5.0
 
@@ -32,7 +32,7 @@ class AccessTab(TopicTab):
 
     def __init__(self, context: TabContext) -> None:
         super().__init__(context)
-        self._reader: FreshReader[tuple[AclEntry, ...]] = FreshReader(
+        self._reader: PeriodicReader[tuple[AclEntry, ...]] = PeriodicReader(
             self.state, context.view, context.changed, _fetch_all_acls, period_s=PERIOD_S
         )
 
@@ -54,12 +54,12 @@ class AccessTab(TopicTab):
         reader = self._reader
         if reader.value is None or reader.error is not None:
             no_authorizer = has_no_authorizer(reader.error)
-            return acl_rows.absence(reader.error, no_authorizer=no_authorizer, what="ACLs")
+            return acl_rows.empty_table_message(reader.error, no_authorizer=no_authorizer, what="ACLs")
         if not self.name_filter.is_empty:
             return self.name_filter.no_match_message
         return "No ACLs match this topic, so allow.everyone.if.no.acl.found applies."
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the failure to read the ACLs, if any."""
         return self._reader.faults("ACLs")
 
@@ -75,10 +75,12 @@ class AccessTab(TopicTab):
         """Show which ACLs determine the selected principal's permissions on the topic."""
         principal = str(self.table.cursor_key)
         has_cidr = cluster_supports_cidr(self.state.snapshot)
-        lines = acl_rows.why_lines(self._reader.value or (), principal, self.topic_name, has_cidr=has_cidr)
+        lines = acl_rows.access_explanation_lines(
+            self._reader.value or (), principal, self.topic_name, has_cidr=has_cidr
+        )
         title = f"Permissions of {safe(principal)} on {safe(self.topic_name)}"
         self.table.app.push_screen(Notice(title, "From any host, according to the current ACLs:", lines))
 
 
-async def _fetch_all_acls(cluster: Cluster) -> tuple[AclEntry, ...]:
+async def _fetch_all_acls(cluster: LiveCluster) -> tuple[AclEntry, ...]:
     return await fetch_acls(cluster.pool)

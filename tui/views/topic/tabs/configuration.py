@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.actions.selected import Selection
 from ktui.tui.text import setting_rows as configuration
@@ -32,7 +32,7 @@ class ConfigurationTab(TopicTab):
             self.table.show(EMPTY_MODEL)
             return
         self.table.empty_text = self.name_filter.no_match_message
-        self.table.show(TupleModel(configuration.rows(details.configs, self.name_filter.matches)))
+        self.table.show(TupleModel(configuration.config_rows(details.configs, self.name_filter.matches)))
 
     def _unavailable_message(self) -> str:
         """Return the message that explains why the configs cannot be shown."""
@@ -47,7 +47,7 @@ class ConfigurationTab(TopicTab):
         key = self.table.cursor_key
         return Selection(topics=(self.topic_name,), setting=key if isinstance(key, str) else None)
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the failures to read the topic's details."""
         return self.context.details.faults
 

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.groups.view import EMPTY_GROUPS, Wanted
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.adapters.groups.view import EMPTY_GROUPS, GroupInterest
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.text.formats import number
-from ktui.tui.views.messages import Go
+from ktui.tui.views.messages import Navigate
 from ktui.tui.views.topic import group_rows as rows
 from ktui.tui.views.topic.tabs.tab import TopicTab
 from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 class GroupsTab(TopicTab):
@@ -50,20 +50,22 @@ class GroupsTab(TopicTab):
             return self.name_filter.no_match_message
         return "No group that you are authorized to describe consumes this topic."
 
-    def wanted_groups(self) -> Wanted:
+    def wanted_groups(self) -> GroupInterest:
         """Return the group data to poll: the topic's consumers, and the details of the visible groups."""
         model = self.table.model
         visible_keys = (model.row(row).key for row in self.table.visible_rows)
-        return Wanted(True, frozenset(key for key in visible_keys if isinstance(key, str)), self.topic_name)
+        return GroupInterest(
+            True, frozenset(key for key in visible_keys if isinstance(key, str)), self.topic_name
+        )
 
     def note(self) -> Line:
         """Return the progress of the search for the topic's consumers while it is running."""
         consumers = self.state.groups.readers
         if consumers is None or consumers.is_complete:
             return ()
-        return (Run(f"{number(consumers.asked)} of {number(consumers.of)} groups checked", Tone.MUTED),)
+        return (TextRun(f"{number(consumers.asked)} of {number(consumers.of)} groups checked", Tone.MUTED),)
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the failures to read consumer groups."""
         return self.state.groups.faults
 
@@ -73,4 +75,4 @@ class GroupsTab(TopicTab):
 
     def open_row(self) -> None:
         """Open the page of the selected group."""
-        self.context.view.post_message(Go(Place(ScreenName.GROUP, str(self.table.cursor_key))))
+        self.context.view.post_message(Navigate(Location(ScreenName.GROUP, str(self.table.cursor_key))))

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.timeline.story import EMPTY_TIMELINE
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.lists.name_filter import NameFilter
-from ktui.tui.lists.rebuild import Rebuild
+from ktui.tui.lists.rebuild import IncrementalRebuilder
 from ktui.tui.lists.slices import Steps
-from ktui.tui.views.events.rows import EventLook
-from ktui.tui.views.messages import Go
+from ktui.tui.views.events.rows import EventTimeFormat
+from ktui.tui.views.messages import Navigate
 from ktui.tui.views.topic import history_rows as topic_history
 from ktui.tui.views.topic.tabs.tab import TabContext, TopicTab
 from ktui.widgets.tables.rows import EMPTY_MODEL
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 class HistoryTab(TopicTab):
@@ -26,7 +26,7 @@ class HistoryTab(TopicTab):
         super().__init__(context)
         self._search = topic_history.HistorySearch("", NameFilter())
         self._searched_for = ("", "")
-        self._rebuild: Rebuild[tuple[topic_history.FoundStory, ...]] = Rebuild(
+        self._rebuild: IncrementalRebuilder[tuple[topic_history.HistoryMatch, ...]] = IncrementalRebuilder(
             context.view, self._find_entries, self._show_entries
         )
 
@@ -44,14 +44,14 @@ class HistoryTab(TopicTab):
             self._searched_for = search_key
         self._rebuild.request(from_start=has_changed)
 
-    def _find_entries(self) -> Steps[tuple[topic_history.FoundStory, ...]]:
+    def _find_entries(self) -> Steps[tuple[topic_history.HistoryMatch, ...]]:
         """Incrementally search the timeline for the topic's entries."""
         return self._search.find(self.state.timeline)
 
-    def _show_entries(self, found: tuple[topic_history.FoundStory, ...]) -> None:
+    def _show_entries(self, found: tuple[topic_history.HistoryMatch, ...]) -> None:
         """Fill the table with the entries that were found."""
         self.table.empty_text = self._empty_text()
-        context = EventLook(self.state.times, self.state.now())
+        context = EventTimeFormat(self.state.times, self.state.now())
         self.table.show(topic_history.HistoryRows(found, context))
 
     def _empty_text(self) -> str:
@@ -68,7 +68,7 @@ class HistoryTab(TopicTab):
         if timeline is EMPTY_TIMELINE or timeline.since is None:
             return ()
         since = self.state.times.short(timeline.since, self.state.now())
-        return (Run(f"since {since}", Tone.WARN if timeline.dropped else Tone.MUTED),)
+        return (TextRun(f"since {since}", Tone.WARN if timeline.dropped else Tone.MUTED),)
 
     def offers(self) -> frozenset[str]:
         """Return the `open` command if a broker caused the selected event."""
@@ -78,7 +78,7 @@ class HistoryTab(TopicTab):
         """Open the page of the broker that caused the selected event."""
         broker = self._selected_event_broker()
         if broker is not None:
-            self.context.view.post_message(Go(Place(ScreenName.BROKER, broker)))
+            self.context.view.post_message(Navigate(Location(ScreenName.BROKER, broker)))
 
     def _selected_event_broker(self) -> int | None:
         """Return the ID of the broker that caused the selected event, or None if there is none."""

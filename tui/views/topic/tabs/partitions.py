@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.actions.selected import Selection
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.rates import OF_PARTITIONS
 from ktui.tui.views.partitions.change_marks import ChangeMarks
-from ktui.tui.views.partitions.rows import PartitionLook
+from ktui.tui.views.partitions.rows import PartitionRowContext
 from ktui.tui.views.topic import partition_rows as topic_partitions
 from ktui.tui.views.topic.tabs.tab import TabContext, TopicTab, age_note
 from ktui.widgets.tables.rows import EMPTY_MODEL
@@ -53,7 +53,7 @@ class PartitionsTab(TopicTab):
         visible_keys = [(topic.name, row) for row in self.table.visible_rows]
         rates = self.state.rate_renderer(spark_width, lambda: visible_keys)
         states = BrokerStates.from_snapshot(snapshot)
-        context = PartitionLook(
+        context = PartitionRowContext(
             states,
             self._change_marks.current(),
             with_topic=False,
@@ -74,7 +74,7 @@ class PartitionsTab(TopicTab):
             return super().chosen()
         return Selection((self.topic_name,), {self.topic_name: marked}, is_marked=True)
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the failures to read the topic's details."""
         return self.context.details.faults
 

@@ -5,21 +5,21 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.cluster.model import BrokerState, Fault
+from ktui.adapters.cluster.model import BrokerState, ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.fresh_reader import FreshReader
+from ktui.tui.views.fresh_reader import PeriodicReader
 from ktui.tui.views.topic import producer_rows
 from ktui.tui.views.topic.tabs.tab import TopicTab
 from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
 from ktui.widgets.text.cells import Line
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.live.connect import LiveCluster
     from ktui.adapters.polling.topic_producers import TopicProducers
 
 PERIOD_S: Final = 10.0
-ANSWER_S: Final = 5.0
+RESPONSE_TIMEOUT_S: Final = 5.0
 
 
 class ProducersTab(TopicTab):
@@ -32,7 +32,7 @@ class ProducersTab(TopicTab):
         """Switch to another topic and discard the loaded producers."""
         super().begin(topic_name)
         self._topic: Topic | None = None
-        self._reader: FreshReader[TopicProducers] = FreshReader(
+        self._reader: PeriodicReader[TopicProducers] = PeriodicReader(
             self.state, self.context.view, self.context.changed, self._fetch_producers, period_s=PERIOD_S
         )
 
@@ -50,7 +50,7 @@ class ProducersTab(TopicTab):
         rows = producer_rows.rows(producers, self.state.times, self.state.now(), self.name_filter.matches)
         self.table.show(TupleModel(rows))
 
-    async def _fetch_producers(self, cluster: Cluster) -> TopicProducers:
+    async def _fetch_producers(self, cluster: LiveCluster) -> TopicProducers:
         """Fetch the producers of the displayed topic and their transactions."""
         from ktui.adapters.polling.topic_producers import TopicProducers, fetch_topic_producers
 
@@ -60,7 +60,7 @@ class ProducersTab(TopicTab):
         brokers = [
             broker.id for broker in self.state.newest.brokers if broker.state is not BrokerState.MISSING
         ]
-        return await fetch_topic_producers(cluster.pool, topic, brokers, timeout_s=ANSWER_S)
+        return await fetch_topic_producers(cluster.pool, topic, brokers, timeout_s=RESPONSE_TIMEOUT_S)
 
     def _empty_text(self) -> str:
         """Return the message that explains why the table has no rows."""
@@ -76,7 +76,7 @@ class ProducersTab(TopicTab):
             return self.name_filter.no_match_message
         return "No recent idempotent producers. Brokers do not track other producers."
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the failures to read the producers, including partial ones."""
         result = self._reader.value
         return (

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Sequence
 from typing import ClassVar, Final
 
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.groups.view import NOTHING, Wanted
+from ktui.adapters.groups.view import NO_INTEREST, GroupInterest
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.actions.selected import Selection
@@ -15,11 +15,11 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.verdict import lacks_rights
+from ktui.tui.text.verdict import lacks_permissions
 from ktui.tui.views.topic.details import DetailsReader
 from ktui.tui.views.view import View
 from ktui.widgets.tables.big_table import BigTable
-from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 _TABS_WIDTH: Final = 66
 STALE_S: Final = 20.0
@@ -78,7 +78,7 @@ class TopicTab:
         """
         raise NotImplementedError
 
-    def faults(self) -> Sequence[Fault]:
+    def faults(self) -> Sequence[ReadFailure]:
         """Return the read failures of this tab, apart from those of the whole console."""
         return ()
 
@@ -89,15 +89,15 @@ class TopicTab:
     def legend(self, text: str) -> Line:
         """Format `text` as an optional note, which is omitted if there are no rows or it would hide the tab names."""
         is_shown = self.table.model.count and self.context.view.available_width >= _TABS_WIDTH + len(text)
-        return (Run(text, Tone.MUTED),) if is_shown else ()
+        return (TextRun(text, Tone.MUTED),) if is_shown else ()
 
     def offers(self) -> frozenset[str]:
         """Return the names of the commands that this tab supports in addition to those of every tab."""
         return frozenset()
 
-    def wanted_groups(self) -> Wanted:
+    def wanted_groups(self) -> GroupInterest:
         """Return the group data that this tab needs, which is none by default."""
-        return NOTHING
+        return NO_INTEREST
 
     def run_command(self, name: str) -> None:
         """Run one of the commands that this tab supports."""
@@ -111,7 +111,7 @@ class TopicTab:
             return "Nothing has been loaded yet."
         suffix = (
             ", or you are not authorized to describe it"
-            if lacks_rights(self.state.snapshot)
+            if lacks_permissions(self.state.snapshot)
             else " in this cluster"
         )
         return f"Topic {safe(self.topic_name)} does not exist{suffix}."
@@ -121,4 +121,4 @@ def age_note(what: str, held_s: float | None) -> Line:
     """Format the age (`held_s`) of the data named `what`, or return an empty line if the data is not stale."""
     if held_s is None or held_s < STALE_S:
         return ()
-    return (Run(f"{what} {age(held_s)} old", Tone.WARN),)
+    return (TextRun(f"{what} {age(held_s)} old", Tone.WARN),)

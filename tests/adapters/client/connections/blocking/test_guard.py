@@ -15,14 +15,19 @@ import pytest
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.blocking import guard
 from ktui.adapters.client.connections.blocking.guard import Registrations, allow_retry, unanswered_brokers
-from ktui.adapters.client.connections.blocking.slots import Slot, Unanswered
+from ktui.adapters.client.connections.blocking.slots import Slot, UnansweredRequest
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.producer import Producer
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
-from ktui.adapters.common.errors import AdapterError, ConnectionBroke, NoResponseError, RequestWithheld
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConnectionLostError,
+    NoResponseError,
+    RequestWithheldError,
+)
 from tests.adapters.client.connections.blocking.zookeeper_brokers import StubCluster, stub_cluster, text
 from tests.support.patience import PROCESS_PATIENCE_S
 
@@ -119,12 +124,12 @@ async def test_a_killed_process_leaves_the_broker_protected() -> None:
         process = await other_process(cluster, 1)
         try:
             await until(lambda: cluster.blocked[1])
-            with pytest.raises(RequestWithheld, match="broker 1 is still working on an earlier request"):
+            with pytest.raises(RequestWithheldError, match="broker 1 is still working on an earlier request"):
                 await describe(pool.link(1, Lane.BULK, timeout_s=0.5))
         finally:
             process.kill()
             await process.wait()
-        with pytest.raises(RequestWithheld, match=r"ZooKeeper may be down.*broker 1.*--retry-zookeeper"):
+        with pytest.raises(RequestWithheldError, match=r"ZooKeeper may be down.*broker 1.*--retry-zookeeper"):
             await describe(link_to(pool))
         assert cluster.most_blocked == 1
 
@@ -149,7 +154,7 @@ async def test_concurrent_processes_take_turns_on_a_healthy_broker() -> None:
 async def test_all_blocking_requests_share_the_limit(api: ApiKey) -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         await abandon_request(cluster)
-        with pytest.raises(RequestWithheld, match=f"{api.title} not sent"):
+        with pytest.raises(RequestWithheldError, match=f"{api.title} not sent"):
             await link_to(pool, lane=Lane.ADMIN).request(api, 0, text("name"), is_flexible=False)
         assert cluster.count(api) == 0
 
@@ -176,7 +181,7 @@ async def test_a_producer_asks_an_old_broker_for_its_id_only_through_the_guard()
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         cluster.is_before_3_6 = cluster.has_internal_topics = True
         await abandon_request(cluster)
-        with pytest.raises(RequestWithheld, match="InitProducerId not sent"):
+        with pytest.raises(RequestWithheldError, match="InitProducerId not sent"):
             await Producer(KafkaClient(pool, timeout_s=1), timeout_s=1).start()
         assert cluster.count(ApiKey.INIT_PRODUCER_ID) == 0
 
@@ -194,9 +199,9 @@ async def test_the_late_response_frees_the_broker(monkeypatch: pytest.MonkeyPatc
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         await link_to(pool).versions()
         cluster.zookeeper_up.clear()
-        with pytest.raises(ConnectionBroke):
+        with pytest.raises(ConnectionLostError):
             await describe(pool.link(1, Lane.BULK, timeout_s=0.5))
-        with pytest.raises(RequestWithheld, match="ZooKeeper may be down"):
+        with pytest.raises(RequestWithheldError, match="ZooKeeper may be down"):
             await describe(link_to(pool, lane=Lane.WHOLE))
         assert allow_retry(CLUSTER_ID).startswith("Another ktui process is still waiting for broker 1")
         cluster.zookeeper_up.set()
@@ -229,7 +234,7 @@ async def test_a_deliberate_retry_allows_one_more_request() -> None:
         await abandon_request(cluster)
         assert allow_retry(CLUSTER_ID) == "Requests that need ZooKeeper are allowed again on broker 1."
         await abandon_request(cluster)
-        with pytest.raises(RequestWithheld):
+        with pytest.raises(RequestWithheldError):
             await describe(link_to(pool))
 
 
@@ -243,7 +248,7 @@ async def test_only_a_real_election_is_evidence(
         await abandon_request(cluster)
         cluster.zookeeper_up.set()
         cluster.controller, cluster.is_migrating = controller, is_migrating
-        with suppress(RequestWithheld):
+        with suppress(RequestWithheldError):
             await describe(link_to(pool))
         assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == 1 + is_evidence
 
@@ -271,12 +276,12 @@ async def test_an_address_that_is_not_advertised_counts_against_every_broker() -
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
         through_alias = pool.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
         await abandon_request(cluster)
-        with pytest.raises(RequestWithheld):
+        with pytest.raises(RequestWithheldError):
             await describe(through_alias)
         allow_retry(CLUSTER_ID)
         async with pool_for(cluster) as other:
             await give_up_on(cluster, other.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
-        with pytest.raises(RequestWithheld, match="no response from a broker"):
+        with pytest.raises(RequestWithheldError, match="no response from a broker"):
             await describe(link_to(pool, 2))
 
 
@@ -285,7 +290,7 @@ async def test_another_brokers_view_is_no_evidence_for_an_unknown_broker() -> No
         async with pool_for(cluster) as other:
             await give_up_on(cluster, other.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
         cluster.controller = 2  # a broker that lost ZooKeeper first disagrees with the others
-        with pytest.raises(RequestWithheld, match="no response from a broker"):
+        with pytest.raises(RequestWithheldError, match="no response from a broker"):
             await describe(pool.link(2, Lane.BULK, timeout_s=5))
 
 
@@ -318,7 +323,7 @@ async def test_waiting_for_one_broker_does_not_poll_the_slots_of_others(
         await give_up_on(cluster, link_to(pool))
         read, brokers = Slot.read, list[int | None]()
 
-        def counting_read(slot: Slot) -> Unanswered | None:
+        def counting_read(slot: Slot) -> UnansweredRequest | None:
             brokers.append(slot.broker)
             return read(slot)
 
@@ -348,7 +353,7 @@ async def test_with_zookeepers_address_nothing_is_sent_unless_it_responds() -> N
             (zookeeper_with(1, cluster_id="other"), "belongs to cluster other"),
         ):
             pool.guard.read_registrations = read
-            with pytest.raises(RequestWithheld, match=reason):
+            with pytest.raises(RequestWithheldError, match=reason):
                 await describe(link_to(pool))
         assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == 0
 
@@ -360,7 +365,7 @@ async def test_a_registration_that_outlasts_the_session_timeout_is_evidence(
         await abandon_request(cluster)
         cluster.zookeeper_up.set()
         pool.guard.read_registrations = zookeeper_with(1)
-        with pytest.raises(RequestWithheld):
+        with pytest.raises(RequestWithheldError):
             await describe(link_to(pool))
         monkeypatch.setattr(guard, "SESSION_S", 0)
         await describe(link_to(pool))
@@ -371,7 +376,7 @@ async def test_the_limit_holds_per_process_without_a_writable_state_directory(st
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         await describe(link_to(pool))
         await abandon_request(cluster)
-        with pytest.raises(RequestWithheld, match="ZooKeeper may be down"):
+        with pytest.raises(RequestWithheldError, match="ZooKeeper may be down"):
             await describe(link_to(pool))
         cluster.zookeeper_up.set()
         allow_retry(CLUSTER_ID)
@@ -394,5 +399,5 @@ async def test_a_damaged_record_still_protects_the_broker(state_directory: Path)
         await abandon_request(cluster)
         (record,) = await asyncio.to_thread(lambda: list(state_directory.rglob("1.json")))
         record.write_text('{"sent_at": ')
-        with pytest.raises(RequestWithheld):
+        with pytest.raises(RequestWithheldError):
             await describe(link_to(pool))

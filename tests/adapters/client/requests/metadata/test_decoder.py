@@ -15,7 +15,7 @@ from ktui.adapters.client.requests.metadata.request import RawMetadata
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, Partition, partitions
 from ktui.adapters.common.errors import ProtocolError, RequestError
-from ktui.adapters.common.steps import at_once
+from ktui.adapters.common.steps import run_steps_sync
 from tests.adapters.client.requests.metadata.answers import P, T, answer, read_by_kio, topic
 from tests.support.calls import calls_of
 
@@ -24,11 +24,11 @@ LATEST = 13
 
 
 def whole(decoder: MetadataDecoder, data: bytes, version: int = LATEST) -> WholeMetadata:
-    return at_once(decoder.decode_all(RawMetadata(version, data)))
+    return run_steps_sync(decoder.decode_all(RawMetadata(version, data)))
 
 
 def named(data: bytes, version: int = LATEST) -> NamedMetadata:
-    return at_once(MetadataDecoder().decode_named(RawMetadata(version, data)))
+    return run_steps_sync(MetadataDecoder().decode_named(RawMetadata(version, data)))
 
 
 def rows(state: TopicState) -> list[Partition]:
@@ -237,7 +237,7 @@ def test_named_topics_leave_the_whole_alone() -> None:
     decoder, data = MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("b", 3)])
     whole(decoder, data)
     part = RawMetadata(LATEST, answer(LATEST, [topic("a", 3, leader=2), T("x", error=3, id=None)]))
-    told = at_once(decoder.decode_named(part))
+    told = run_steps_sync(decoder.decode_named(part))
     assert [state.name for state in told.topics] == ["a"]
     assert told.topic_errors == {"x": 3}
     again = whole(decoder, data)
@@ -294,7 +294,7 @@ def test_a_broker_that_is_down_makes_no_answer_dear() -> None:
 def test_topics_are_heard_of_while_the_rest_is_read() -> None:
     topics, parts = random_topics(random.Random(5), 2_000), []
     steps = MetadataDecoder().decode_all(RawMetadata(LATEST, answer(LATEST, topics)), parts.append)
-    told = at_once(steps)
+    told = run_steps_sync(steps)
     assert len(parts) > 2
     assert [state for part in parts for state in part] == told.changed
 

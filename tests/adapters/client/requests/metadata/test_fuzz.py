@@ -11,7 +11,7 @@ from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, Whol
 from ktui.adapters.client.requests.metadata.request import RawMetadata
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.errors import ProtocolError, RequestError
-from ktui.adapters.common.steps import at_once
+from ktui.adapters.common.steps import run_steps_sync
 from tests.adapters.client.requests.metadata.answers import answer, read_by_kio
 from tests.adapters.client.requests.metadata.test_decoder import expected_rows, random_topics
 
@@ -21,7 +21,7 @@ MUTATIONS = 60
 
 def decoded(version: int, data: bytes) -> WholeMetadata | None:
     try:
-        return at_once(MetadataDecoder().decode_all(RawMetadata(version, data)))
+        return run_steps_sync(MetadataDecoder().decode_all(RawMetadata(version, data)))
     except (ProtocolError, RequestError):
         return None
 

@@ -14,7 +14,7 @@ from kio.serial import entity_reader
 from ktui import adapters
 from ktui.adapters.client.requests.metadata.layout import HIGHEST, LOWEST
 from ktui.adapters.client.requests.metadata.request import encode_metadata
-from ktui.adapters.common.errors import NotSupported
+from ktui.adapters.common.errors import NotSupportedError
 
 ADAPTERS = Path(next(iter(adapters.__path__)))
 FIRST_WITH_A_SWITCH = 4
@@ -43,7 +43,7 @@ def _imports() -> Iterator[tuple[Path, str]]:
 @pytest.mark.parametrize("version", range(LOWEST, HIGHEST + 1))
 def test_automatic_creation_is_off(version: int, topics: tuple[str, ...] | None) -> None:
     if topics and version < FIRST_WITH_A_SWITCH:
-        with pytest.raises(NotSupported, match="may create the topic"):
+        with pytest.raises(NotSupportedError, match="may create the topic"):
             encode_metadata(version, topics)
         return
     body = encode_metadata(version, topics, include_operations=True)

@@ -10,7 +10,7 @@ from kio.serial import entity_reader
 
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.requests.metadata.request import encode_metadata, fetch_metadata
-from ktui.adapters.common.errors import NotSupported, RequestError
+from ktui.adapters.common.errors import NotSupportedError, RequestError
 from tests.adapters.client.connections.scripted_link import ScriptedLink
 
 
@@ -43,7 +43,7 @@ def test_operations_are_asked_for(version: int) -> None:
 
 @pytest.mark.parametrize("version", [1, 2, 3])
 def test_names_are_not_sent_to_brokers_that_might_create_them(version: int) -> None:
-    with pytest.raises(NotSupported):
+    with pytest.raises(NotSupportedError):
         encode_metadata(version, ["a"])
 
 
@@ -58,7 +58,7 @@ async def test_the_highest_common_version_is_used(offered: tuple[int, int], used
 
 @pytest.mark.parametrize("ranges", [{3: VersionRange(14, 15)}, {3: VersionRange(0, 0)}])
 async def test_no_common_version(ranges: dict[int, VersionRange]) -> None:
-    with pytest.raises(NotSupported):
+    with pytest.raises(NotSupportedError):
         await fetch_metadata(ScriptedLink(ranges, []), None)
 
 

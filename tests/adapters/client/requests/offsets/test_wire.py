@@ -10,11 +10,11 @@ from kio.index import load_request_schema
 from kio.serial import entity_reader
 
 from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.client.requests.offsets.table import Decoded, decode
+from ktui.adapters.client.requests.offsets.table import DecodedOffsets, decode
 from ktui.adapters.client.requests.offsets.template import RepeatedResponses
-from ktui.adapters.client.requests.offsets.wire import encode, form_of, version_for
-from ktui.adapters.common.errors import NotSupported, ProtocolError
-from ktui.adapters.common.steps import at_once
+from ktui.adapters.client.requests.offsets.wire import encode, offsets_format, version_for
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
+from ktui.adapters.common.steps import run_steps_sync
 from tests.adapters.client.requests.metadata.test_fuzz import mutated
 from tests.adapters.client.requests.offsets.answers import (
     LIST_OFFSETS,
@@ -31,9 +31,9 @@ from tests.adapters.client.requests.offsets.answers import (
 MUTATIONS = 150
 
 
-def decoded(version: int, data: bytes) -> Decoded | None:
+def decoded(version: int, data: bytes) -> DecodedOffsets | None:
     try:
-        return at_once(decode(version, data))
+        return run_steps_sync(decode(version, data))
     except ProtocolError:
         return None
 
@@ -96,7 +96,7 @@ def test_a_cut_off_answer_is_never_taken(version: int) -> None:
 
 def test_tagged_fields_are_passed_over() -> None:
     plain = answer(9, [("a", [Row(0, 5), Row(1, 6)])])
-    first_entry_ends = plain.index(b"a") + 2 + form_of(9).width
+    first_entry_ends = plain.index(b"a") + 2 + offsets_format(9).width
     tagged = plain[: first_entry_ends - 1] + b"\x01\x00\x02hi" + plain[first_entry_ends:]
     told = decoded(9, tagged)
     assert told is not None
@@ -115,7 +115,7 @@ def test_answers_that_differ_in_their_offsets_share_their_rows(version: int) -> 
             for n, partitions in topics
         ]
         data = answer(version, moved, throttle_ms=number)
-        told = at_once(answers.decode(data))
+        told = run_steps_sync(answers.decode(data))
         assert as_rows(told) == as_kio_has_it(version, read_by_kio(version, data))
         assert told.throttle_ms == (number if version >= 2 else 0)
         rows.append(told.rows)
@@ -136,20 +136,20 @@ def test_an_answer_that_differs_in_more_is_read_from_the_start(what: str, other:
     answers = RepeatedResponses(9)
     usual = answer(9, [("a", [Row(0, 1), Row(1, 1)]), ("b", [Row(0, 1)])])
     for _ in range(3):
-        first = at_once(answers.decode(usual))
-    told = at_once(answers.decode(answer(9, other)))
+        first = run_steps_sync(answers.decode(usual))
+    told = run_steps_sync(answers.decode(answer(9, other)))
     assert told.rows is not first.rows
     assert as_rows(told) == as_kio_has_it(9, read_by_kio(9, answer(9, other)))
-    assert as_rows(at_once(answers.decode(usual))) == as_rows(first)
+    assert as_rows(run_steps_sync(answers.decode(usual))) == as_rows(first)
 
 
 def test_the_highest_version_that_both_know() -> None:
     assert version_for(VersionRange(0, 9)) == 9
     assert version_for(VersionRange(1, 40)) == 11
     assert version_for(VersionRange(0, 1)) == 1
-    with pytest.raises(NotSupported, match="0 to 0"):
+    with pytest.raises(NotSupportedError, match="0 to 0"):
         version_for(VersionRange(0, 0))
-    with pytest.raises(NotSupported, match="12 to 13"):
+    with pytest.raises(NotSupportedError, match="12 to 13"):
         version_for(VersionRange(12, 13))
-    with pytest.raises(NotSupported):
+    with pytest.raises(NotSupportedError):
         version_for(None)
